@@ -101,16 +101,19 @@ fn reexec(signals: &signals::Signals) -> Failure {
 async fn serve(config: Config, signals: signals::Signals) -> Result<AfterLoop, Failure> {
     let (events, mut inbox) = mpsc::channel(EVENT_QUEUE);
     let tasks = TaskTracker::new();
+
     // Signals that arrive during startup are queued for the reconciler.
     tasks.spawn(signals::forward(signals.clone(), events.clone()));
     if let Some(after) = wait_for_disk(&config, &mut inbox).await {
         return Ok(after);
     }
+
     let context = Arc::new(Context::prepare(config).await?);
     let files = files::load(&context.state_dir).map_err(|error| {
         let exit = if error.is_transient() { Exit::TryAgain } else { Exit::BadConfiguration };
         Failure::with_hint(exit, error, FILES_HINT).reason(Code::StateFileUnreadable)
     })?;
+
     let executor = apply::Executor::new(context.clone(), events.clone(), tasks.clone()).map_err(|error| {
         Failure::failed_with_hint(error, "check whether another e2d or etcd is using the data directory")
             .reason(Code::EtcdAdoptionFailed)
@@ -118,6 +121,7 @@ async fn serve(config: Config, signals: signals::Signals) -> Result<AfterLoop, F
     if executor.child().is_none() {
         check_ports(&context.config.network).await?;
     }
+
     let observers = observe::start(&context, &executor, &events, &tasks);
     let (state_sender, published) = watch::channel(Arc::default());
     let (requests, incoming) = mpsc::channel(REQUEST_QUEUE);
@@ -126,6 +130,7 @@ async fn serve(config: Config, signals: signals::Signals) -> Result<AfterLoop, F
     if let Some(replica) = &context.replica {
         replica.start(context.config.snapshots.interval, &tasks);
     }
+
     let service = admin::AdminService {
         picture: published,
         orders: requests,
@@ -135,17 +140,21 @@ async fn serve(config: Config, signals: signals::Signals) -> Result<AfterLoop, F
     };
     let listeners = listen(&context, service.clone()).await?;
     tasks.spawn(renewal::watch_files(context.clone(), events.clone()));
+
     let gossip = gossip::GossipHandle::new(context.clone(), events.clone(), tasks.clone(), service);
     let reconciler = Reconciler::new(context, files, executor, observers, gossip, state_sender);
     let result = Box::pin(reconciler.run(inbox, signals)).await;
+
     listeners.iter().for_each(JoinHandle::abort);
     tasks.close();
+
     match result {
         LoopExit::Stopped => Ok(AfterLoop::Exit),
         LoopExit::Reexec => Ok(AfterLoop::Reexec),
         LoopExit::GossipFailed(error) => Err(listen_failed(error, "--gossip-addr")),
         LoopExit::Refused(why) => {
-            let (hint, code) = (why.hint(), why.0.code());
+            let hint = why.hint();
+            let code = why.0.code();
             Err(Failure::with_hint(Exit::BadConfiguration, why, hint).reason(code))
         }
     }

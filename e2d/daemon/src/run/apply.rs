@@ -96,6 +96,7 @@ impl Executor {
             prefetch: Mutex::default(),
             pruner: tokio::sync::Mutex::default(),
         });
+
         match child::find(&executor.context.data_dir)? {
             Found::Running(child) => {
                 tracing::info!(pid = child.pid(), "adopted running etcd");
@@ -106,6 +107,7 @@ impl Executor {
             Found::Ended(end) => tracing::info!(cause = ?end.cause, "etcd exited while e2d was down"),
             Found::Nothing => {}
         }
+
         Ok(executor)
     }
 
@@ -189,6 +191,7 @@ impl Executor {
                 self.write_state_file(move |state_dir| files::write_cluster_state(state_dir, &saved)).await
             }
             Action::Interview { .. } | Action::Refuse { .. } => Outcome::Done,
+
             Action::WriteLineage { replaces, lineage } => self.write_lineage(replaces.as_ref(), lineage).await,
             Action::Restore { source, launch } => tokio::select! {
                 outcome = self.restore(source, launch, world) => outcome,
@@ -202,20 +205,23 @@ impl Executor {
             Action::Import => self.import(world).await,
             Action::Prune => self.prune(world).await,
             Action::Drill { archive } => Box::pin(self.drill(*archive, world)).await,
+
             Action::Start(launch) => self.start(launch).await,
             Action::OpenGate => self.open_gate(),
             Action::Stop { why } => self.stop(why, world).await,
             Action::Quarantine(evidence) => self.quarantine(evidence.because()).await,
             Action::MarkRestored { archive } => self.mark_restored(*archive, world).await,
+
             Action::AddLearner { peer_url, .. } => self.add_learner(peer_url, world.now).await,
             Action::Promote { member } => self.promote(*member, world.now).await,
+            Action::Remove(evidence) => self.remove(evidence.subject().member, world.now).await,
             Action::Upgrade(step) => self.upgrade_step(*step, world.now).await,
             Action::TransferLeadership { to } => self.transfer_leadership(*to, world).await,
+
             Action::Disarm => self.disarm(world.now).await,
             Action::Compact { to } => self.compact(*to, world.now).await,
             Action::Defragment { member, url, heir } => self.defragment(*member, url, *heir, world).await,
             Action::LiftAlarm { members } => self.disarm_nospace(members, world.now).await,
-            Action::Remove(evidence) => self.remove(evidence.subject().member, world.now).await,
         }
     }
 

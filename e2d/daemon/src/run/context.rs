@@ -84,7 +84,10 @@ impl Context {
                 "check --etcd-arg against `etcd --help`; nothing was changed",
             )
         })?;
-        if let Some(program) = config.health.cloud_program.as_ref().filter(|program| !program.is_file()) {
+
+        if let Some(program) = &config.health.cloud_program
+            && !program.is_file()
+        {
             let error = format!("cloud-program: {program} does not exist or is not a file");
             return Err(permanent_failure(
                 Code::CloudProgramFailed,
@@ -92,36 +95,44 @@ impl Context {
                 "use the program's absolute path; nothing was changed",
             ));
         }
+
         let data_dir = camino::absolute_utf8(&config.site.data_dir).map_err(|error| {
             permanent_failure(CoreCode::DataDirInaccessible, error.into(), "use an absolute path in --data-dir")
         })?;
         let bad_store = |error: io::Error| {
             permanent_failure(Code::StorePathInvalid, error.into(), "use an absolute path in --snapshot-url")
         };
-        let dir = store_dir(&config.site.store).map(camino::absolute_utf8).transpose().map_err(bad_store)?;
-        let store = match &dir {
+        let store_path = store_dir(&config.site.store).map(camino::absolute_utf8).transpose().map_err(bad_store)?;
+        let store = match &store_path {
             Some(dir) => Some(directory_store(&data_dir, dir)?),
             None => store::open(&config.site).map_err(bad_store)?,
         };
+
         let keys = config.network.security().keys();
         // An existing member keeps its peer URL, which may use a DNS name instead of this IP address.
         let is_new = !data_dir.join("member").exists();
-        let (client_ip, peer_ip) = (config.network.client().ip(), config.network.peer().ip());
+        let client_ip = config.network.client().ip();
+        let peer_ip = config.network.peer().ip();
         let certificates = keys.map(|keys| load_certificates(keys, client_ip, peer_ip, is_new)).transpose()?;
         let keyring = key_files::keyring(keys).map_err(|error| {
             key_failure(Code::GossipKeyInvalid, error, "the gossip key is derived from --ca-key or --gossip-key-file")
         })?;
+
         let backup_keys = store::keys(&config.site).map_err(|error| {
             key_failure(Code::BackupKeyInvalid, error.into(), "check the backup encryption keys; nothing was changed")
         })?;
         let replica = replicator(&config, store.as_ref(), &backup_keys, &data_dir)?;
         let auditor = store.clone().map(|store| Arc::new(Auditor::new(store, backup_keys.clone())));
+
         let etcd_session = etcd_session(&config, certificates.as_ref(), &data_dir).map_err(|error| {
             permanent_failure(Code::AuthCredentialsInvalid, error, "fix the etcd credentials; nothing was changed")
         })?;
-        let (me, policy) = (local_node(&config, &data_dir), policy(&config, store.is_some()));
-        let (state_dir, lock) = prepare_state_dir(&data_dir, dir.as_deref())?;
+        let me = local_node(&config, &data_dir);
+        let policy = policy(&config, store.is_some());
+
+        let (state_dir, lock) = prepare_state_dir(&data_dir, store_path.as_deref())?;
         name::save(config.label.as_ref(), &state_dir);
+
         Ok(Self {
             config,
             data_dir,
@@ -280,21 +291,23 @@ fn io_failure(source: &io::Error, error: Box<dyn Error + Send + Sync>) -> Failur
 /// Finds the etcd binaries. Also returns why a restore is impossible, if it is.
 async fn find_binaries(site: &Site) -> Result<(Alternatives, Option<String>), Failure> {
     let path = std::env::var_os("PATH").unwrap_or_default();
-    let programs =
-        Alternatives::find(site.etcd_bin_dir.as_deref(), &site.etcd_versions_dir, &path).await.map_err(|error| {
-            if error.is_transient() {
-                return Failure::with_hint(Exit::TryAgain, error, "if this persists, check the machine's load")
-                    .reason(Code::EtcdBinaryUnusable);
-            }
-            permanent_failure(
-                Code::EtcdBinaryUnusable,
-                error.into(),
-                "e2d does not bundle etcd; install it on PATH, or set --etcd-bin-dir",
-            )
-        })?;
-    let etcd = programs.last_checked();
+    let found = Alternatives::find(site.etcd_bin_dir.as_deref(), &site.etcd_versions_dir, &path).await;
+    let binaries = found.map_err(|error| {
+        if error.is_transient() {
+            return Failure::with_hint(Exit::TryAgain, error, "if this persists, check the machine's load")
+                .reason(Code::EtcdBinaryUnusable);
+        }
+        permanent_failure(
+            Code::EtcdBinaryUnusable,
+            error.into(),
+            "e2d does not bundle etcd; install it on PATH, or set --etcd-bin-dir",
+        )
+    })?;
+
+    let etcd = binaries.last_checked();
     tracing::info!(version = %etcd.version, path = %etcd.path, "etcd found");
-    let restore_unavailable = match programs.restore().await {
+
+    let restore_unavailable = match binaries.restore().await {
         Ok(_) => None,
         Err(error) if error.is_transient() => {
             tracing::warn!(
@@ -309,7 +322,8 @@ async fn find_binaries(site: &Site) -> Result<(Alternatives, Option<String>), Fa
             Some(format!("this node cannot restore backups: {error}"))
         }
     };
-    Ok((programs, restore_unavailable))
+
+    Ok((binaries, restore_unavailable))
 }
 
 /// Opens a directory as the backup store, unless its path is reserved.
@@ -390,11 +404,13 @@ fn prepare_state_dir(data_dir: &Utf8Path, store: Option<&Utf8Path>) -> Result<(U
             "choose another directory with --data-dir; nothing was changed",
         ));
     }
+
     let state_dir = datadir::state_dir(data_dir);
     datadir::create(data_dir)
         .and_then(|()| durable::private_dir(&state_dir))
         .map_err(|error| io_failure(&error, format!("cannot create --data-dir {data_dir}: {error}").into()))?;
     let lock = lock(&state_dir)?;
+
     // An interrupted restore leaves unencrypted copies of the database (S19).
     let cleared = e2d_etcd::restore::clear_at(data_dir, None)
         .and_then(|()| durable::remove(&state_dir.join(RESTORED_DATABASE)))
@@ -405,6 +421,7 @@ fn prepare_state_dir(data_dir: &Utf8Path, store: Option<&Utf8Path>) -> Result<(U
         let what = format!("failed to clean up an interrupted restore in {state_dir}: {error}");
         io_failure(&error, what.into())
     })?;
+
     Ok((state_dir, lock))
 }
 

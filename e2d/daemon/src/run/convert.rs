@@ -150,28 +150,32 @@ pub(crate) fn configured(
     start: Start,
 ) -> Result<launch::Launch, UrlError> {
     let network = &context.config.network;
-    let tls = match network.security() {
-        Security::Keys(keys) => Some((tls(&keys.server, &keys.ca_cert), tls(&keys.peer, &keys.ca_cert))),
-        Security::Loopback | Security::Insecure => None,
+    let (client_tls, peer_tls) = match network.security() {
+        Security::Keys(keys) => (Some(tls(&keys.server, &keys.ca_cert)), Some(tls(&keys.peer, &keys.ca_cert))),
+        Security::Loopback | Security::Insecure => (None, None),
     };
-    let scheme = if tls.is_some() { "https" } else { "http" };
+
+    let scheme = if client_tls.is_some() { "https" } else { "http" };
     let url = |address: &std::net::SocketAddr| format!("{scheme}://{address}").parse::<Url>();
+    let peer = Urls { listen: vec![url(&network.peer())?], advertise: vec![context.me.peer_url.parse()?] };
+    let client = Urls {
+        listen: network.client_listen().iter().map(url).collect::<Result<_, _>>()?,
+        advertise: vec![context.me.client_url.parse()?],
+    };
+
     let etcd = &context.config.etcd;
     Ok(launch::Launch {
         name,
         data_dir: context.data_dir.clone(),
         wal_dir: None,
-        peer: Urls { listen: vec![url(&network.peer())?], advertise: vec![context.me.peer_url.parse()?] },
-        client: Urls {
-            listen: network.client_listen().iter().map(url).collect::<Result<_, _>>()?,
-            advertise: vec![context.me.client_url.parse()?],
-        },
+        peer,
+        client,
         gate,
         compares,
         start,
-        client_tls: tls.as_ref().map(|(server, _)| server.clone()),
+        client_tls,
         tls_socket: context.config.site.etcd_auth.certificate,
-        peer_tls: tls.map(|(_, peer)| peer),
+        peer_tls,
         metrics: vec![],
         tuning: Tuning {
             quota_bytes: etcd.quota_bytes,

@@ -73,10 +73,12 @@ pub(super) async fn run(
     mut wanted: RecordingReceiver,
 ) {
     let Some(store) = context.store.clone() else { return };
+
     // Where the new chain starts, after a chain broke.
     let mut restarted: Option<DeltaStream> = None;
     let mut unreadable_since: Option<Instant> = None;
     let mut failing_since: Option<Instant> = None;
+
     loop {
         let Some(recording) = *wanted.borrow_and_update() else {
             failing_since = None;
@@ -85,10 +87,14 @@ pub(super) async fn run(
             }
             continue;
         };
+
         let is_current =
             |restarted: &DeltaStream| restarted.place == recording.place && restarted.from >= recording.from;
-        let (recording, is_new_chain) =
-            restarted.filter(is_current).map_or((recording, false), |restarted| (restarted, true));
+        let (recording, is_new_chain) = match restarted {
+            Some(restarted) if is_current(&restarted) => (restarted, true),
+            _ => (recording, false),
+        };
+
         let end = {
             let _permit = executor.watch_permit.acquire().await;
             match Session::begin(&context, &executor, &store, recording, is_new_chain).await {
@@ -99,9 +105,14 @@ pub(super) async fn run(
                 Err(end) => end,
             }
         };
-        unreadable_since =
-            matches!(end, SessionEnd::Unreadable(..)).then(|| unreadable_since.unwrap_or_else(Instant::now));
+
+        if matches!(end, SessionEnd::Unreadable(..)) {
+            unreadable_since.get_or_insert_with(Instant::now);
+        } else {
+            unreadable_since = None;
+        }
         let may_be_transient = unreadable_since.is_some_and(|since| since.elapsed() < UNREADABLE_GRACE);
+
         let progress = match end {
             SessionEnd::Cancelled => continue,
             SessionEnd::Unreadable(after, why) if may_be_transient => DeltaProgress::Stalled(after, why),
@@ -126,7 +137,9 @@ pub(super) async fn run(
         if events.send(Event::DeltaProgress(progress)).await.is_err() {
             return;
         }
-        let delay = (failing_since.get_or_insert_with(Instant::now).elapsed() / 30).clamp(RETRY_DELAY, MAX_START_DELAY);
+
+        let failing_for = failing_since.get_or_insert_with(Instant::now).elapsed();
+        let delay = (failing_for / 30).clamp(RETRY_DELAY, MAX_START_DELAY);
         let _ = tokio::time::timeout(delay, wanted.changed()).await;
     }
 }
@@ -180,8 +193,10 @@ impl Session {
         recording: DeltaStream,
         is_new_chain: bool,
     ) -> Result<Self, SessionEnd> {
-        let (keys, membership) = (&context.backup_keys, recording.place);
+        let keys = &context.backup_keys;
+        let membership = recording.place;
         let stream = Stream { epoch: membership.epoch, cluster: membership.cluster };
+
         // The previous writer may have uploaded more since this node last polled the store.
         let end = match delta::find_chain_end(&**store, keys, stream, recording.from).await {
             // A new chain does not depend on the undecryptable deltas.
@@ -191,6 +206,7 @@ impl Session {
             Err(error) if error.is_unusable() => return Err(SessionEnd::Unreadable(recording.from, chain(&error))),
             other => other?,
         };
+
         let client = executor.client().await?;
         let changes = client.follow(end.revision).await?;
         let writer = Writer::new(store.clone(), keys, stream, Nonce(rand::random())).await?;
@@ -227,6 +243,7 @@ impl Session {
                     None => std::future::pending().await,
                 }
             };
+
             let step = tokio::select! {
                 biased;
                 () = cancelled(wanted, self.recording) => {
@@ -243,16 +260,22 @@ impl Session {
                     Err(error) => Err(error.into()),
                 },
             };
+
+            // Progress is reported only when no change is waiting for its upload.
+            let is_batch_full = self.batch.bytes >= self.size_bytes;
+            let is_batch_empty = self.batch.since.is_none();
             let stored = match step {
-                Ok(()) if self.batch.bytes >= self.size_bytes => self.upload(events, wanted).await,
-                Ok(()) if self.batch.since.is_none() => Ok(()),
+                Ok(()) if is_batch_full => self.upload(events, wanted).await,
+                Ok(()) if is_batch_empty => Ok(()),
                 Ok(()) => continue,
                 Err(end) => Err(end),
             };
             if let Err(end) = stored {
                 return end;
             }
-            if events.send(Event::DeltaProgress(DeltaProgress::Through(self.batch.follows))).await.is_err() {
+
+            let progress = DeltaProgress::Through(self.batch.follows);
+            if events.send(Event::DeltaProgress(progress)).await.is_err() {
                 return SessionEnd::Cancelled;
             }
         }
@@ -267,22 +290,30 @@ impl Session {
             deletion,
             value: record,
         });
-        if revision <= at && self.batch.records.is_empty() {
+
+        let is_replay = revision <= at && self.batch.records.is_empty();
+        if is_replay {
             // The last stored revision is replayed to compute its digest. Some etcd versions wrongly send older ones
             // too.
-            records.filter(|record| record.position.revision == at).for_each(|record| self.joint.add(&record));
+            for record in records.filter(|record| record.position.revision == at) {
+                self.joint.add(&record);
+            }
             self.batch.joint = self.joint.digest();
             return Ok(());
         }
+
         if revision.0 != at.0 + 1 {
             return Err(SessionEnd::Broken(
                 self.batch.follows,
                 format!("the watch jumped from revision {at} to {revision}"),
             ));
         }
-        if self.stored.take().is_some_and(|stored| stored != self.batch.joint) {
+
+        let has_diverged = self.stored.take().is_some_and(|stored| stored != self.batch.joint);
+        if has_diverged {
             return Err(SessionEnd::Broken(at, format!("revision {at} differs from the stored delta")));
         }
+
         for record in records {
             self.joint.add(&record);
             self.batch.bytes += record.value.len();
@@ -323,7 +354,9 @@ impl Session {
         if self.batch.records.is_empty() && self.packed.is_none() {
             return Ok(());
         }
-        if self.auditor.as_ref().is_some_and(|auditor| auditor.has_lost_key_of(&self.writer)) {
+
+        let is_key_lost = self.auditor.as_ref().is_some_and(|auditor| auditor.has_lost_key_of(&self.writer));
+        if is_key_lost {
             return Err(SessionEnd::Broken(
                 self.batch.follows,
                 "the deltas' data key is lost or unreadable".to_owned(),
@@ -342,7 +375,10 @@ impl Session {
                 self.writer.cache(packed, &replica.recent);
             }
         }
-        if let Some(pack) = self.packed.take().and_then(|uploaded| self.writer.add_to_pack(uploaded)) {
+
+        if let Some(uploaded) = self.packed.take()
+            && let Some(pack) = self.writer.add_to_pack(uploaded)
+        {
             // A pack must not delay the next delta. Replacing the task cancels an upload that has stalled.
             self.pack_upload = Some(AbortOnDropHandle::new(tokio::spawn(async {
                 if let Err(error) = pack.upload().await {
@@ -350,6 +386,7 @@ impl Session {
                 }
             })));
         }
+
         self.batch = Batch::after(&self.joint);
         Ok(())
     }

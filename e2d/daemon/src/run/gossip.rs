@@ -112,20 +112,23 @@ impl GossipHandle {
         hash: Option<&HashReport>,
     ) {
         let Some(session) = &mut self.session else { return };
-        let mut items = vec![(NODE_STATE, Bytes::from(node_state::own_details(world).encode_with(&plan.word)))];
+
+        let own_state = node_state::own_details(world).encode_with(&plan.word);
+        let mut items = vec![(NODE_STATE, Bytes::from(own_state))];
         if let Some(lineage) = world.lineage() {
-            if session.encoded_lineage.as_ref().is_none_or(|(nonce, _)| *nonce != lineage.nonce) {
+            let has_changed = session.encoded_lineage.as_ref().is_none_or(|(nonce, _)| *nonce != lineage.nonce);
+            if has_changed {
                 session.encoded_lineage = Some((lineage.nonce, lineage.encode("").into()));
                 if world.policy.discovers {
-                    self.context
-                        .stored_member_addresses
-                        .send_replace(member_addresses(lineage, self.context.config.network.gossip().port()));
+                    let port = self.context.config.network.gossip().port();
+                    self.context.stored_member_addresses.send_replace(member_addresses(lineage, port));
                 }
             }
             items.extend(session.encoded_lineage.iter().map(|(_, copy)| (LINEAGE, copy.clone())));
         }
         items.extend(hold.map(|hold| (HOLD, hold.encode().into())));
         items.extend(hash.map(|hash| (HASH, hash.encode().into())));
+
         for (topic, body) in items {
             if session.published.get(&topic) != Some(&body) {
                 if let Err(error) = session.gossip.publish(topic, body.clone()).await {
@@ -207,26 +210,32 @@ pub(super) fn ingest(world: &mut World, view: &View, cache: &mut PayloadCache) -
     let mut received = Received::default();
     let me = world.node();
     let others = || view.peers.iter().filter(|status| Some(status.peer.node) != me);
-    let gone: Vec<NodeId> =
-        world.peers.keys().copied().filter(|node| !others().any(|status| status.peer.node == *node)).collect();
+
+    let is_in_view = |node: NodeId| others().any(|status| status.peer.node == node);
+    let gone: Vec<NodeId> = world.peers.keys().copied().filter(|node| !is_in_view(*node)).collect();
     for node in gone {
         world.forget_peer(node);
     }
+
     for status in one_per_node(others()).into_values() {
         let peer = status.peer;
-        world.observe_peer(peer.node, peer.boot, peer.addr, status.state != State::Down, status.last_heard);
+        let is_alive = status.state != State::Down;
+        world.observe_peer(peer.node, peer.boot, peer.addr, is_alive, status.last_heard);
     }
-    let before = std::mem::take(cache);
+
+    let previous_payloads = std::mem::take(cache);
     for item in view.items.iter().filter(|item| Some(item.origin) != me) {
         let key = (item.origin, item.topic);
-        let old = before.get(&key) == Some(&item.body);
+        let is_unchanged = previous_payloads.get(&key) == Some(&item.body);
         cache.insert(key, item.body.clone());
+
         let peer = world.peers.get(&item.origin);
-        let current = peer.is_some_and(|peer| peer.boot == item.boot);
+        let is_current_boot = peer.is_some_and(|peer| peer.boot == item.boot);
+        let has_state = peer.is_some_and(|peer| peer.word.is_some());
         match item.topic {
-            NODE_STATE if old && peer.is_some_and(|peer| peer.word.is_some()) => {}
-            LINEAGE if old && world.copies.contains_key(&item.origin) => {}
-            NODE_STATE if current => match NodeState::decode(&item.body) {
+            NODE_STATE if is_unchanged && has_state => {}
+            LINEAGE if is_unchanged && world.copies.contains_key(&item.origin) => {}
+            NODE_STATE if is_current_boot => match NodeState::decode(&item.body) {
                 Ok(state) => {
                     world.observe_peer_state(item.origin, state);
                     world.observe_peer_details(item.origin, NodeDetails::decode(&item.body));
@@ -241,16 +250,19 @@ pub(super) fn ingest(world: &mut World, view: &View, cache: &mut PayloadCache) -
                 Ok(hold) => received.holds.push(hold),
                 Err(error) => tracing::debug!(%error, node = %item.origin, "failed to decode a peer's hold"),
             },
-            HASH if current => match HashReport::decode(&item.body) {
+            HASH if is_current_boot => match HashReport::decode(&item.body) {
                 Ok(hash) => received.hashes.push((item.origin, hash)),
                 Err(error) => tracing::debug!(%error, node = %item.origin, "failed to decode a peer's keyspace hash"),
             },
             _ => {}
         }
     }
+
+    // A clone gossips this node's ID from another address.
     let mut clones = view.cloned.iter().flat_map(|(one, other)| [one, other]);
     let clone = clones.rfind(|peer| Some(peer.node) == me && peer.addr != view.me.addr);
     world.clone_at = clone.map(|peer| peer.addr);
+
     received
 }
 
@@ -299,35 +311,42 @@ async fn forward_queries(
 /// Keeps the gossip seeds current: configured, discovered and last known addresses.
 async fn update_seeds(context: Arc<Context>, gossip: Gossip, known: BTreeSet<SocketAddr>) {
     use crate::config::address::SeedHost;
+
     let mut names: BTreeMap<String, BTreeSet<SocketAddr>> = BTreeMap::new();
     let mut view = gossip.view();
     let mut discovered = context.discovered.subscribe();
     let mut recorded = context.stored_member_addresses.subscribe();
-    let all = |names: &BTreeMap<String, BTreeSet<SocketAddr>>| -> Vec<SocketAddr> {
+
+    let all_seeds = |names: &BTreeMap<String, BTreeSet<SocketAddr>>| -> Vec<SocketAddr> {
         let configured = context.config.cluster.seeds().iter().filter_map(|seed| match seed.host {
             SeedHost::Ip(ip) => Some(SocketAddr::new(ip, seed.port)),
             SeedHost::Name(_) => None,
         });
-        let mut seeds: BTreeSet<SocketAddr> =
-            known.iter().copied().chain(configured).chain(names.values().flatten().copied()).collect();
+
+        let mut seeds = known.clone();
+        seeds.extend(configured);
+        seeds.extend(names.values().flatten());
         seeds.extend(context.discovered.borrow().iter());
         seeds.extend(context.stored_member_addresses.borrow().iter());
         seeds.into_iter().filter(|seed| *seed != context.config.network.gossip()).collect()
     };
+
     loop {
         // Use known addresses first, because DNS may be slow or down (S17).
-        gossip.set_seeds(all(&names)).await;
+        gossip.set_seeds(all_seeds(&names)).await;
+
         for seed in context.config.cluster.seeds() {
             // A name that fails to resolve keeps its previous addresses.
             let SeedHost::Name(name) = &seed.host else { continue };
-            let asked = tokio::net::lookup_host((name.as_str(), seed.port));
-            match tokio::time::timeout(Duration::from_secs(5), asked).await {
+            let lookup = tokio::net::lookup_host((name.as_str(), seed.port));
+            match tokio::time::timeout(Duration::from_secs(5), lookup).await {
                 Ok(Ok(found)) => drop(names.insert(name.clone(), found.collect())),
                 Ok(Err(error)) => tracing::debug!(%error, name, "failed to resolve seed"),
                 Err(_) => tracing::debug!(name, "timed out resolving seed"),
             }
         }
-        gossip.set_seeds(all(&names)).await;
+        gossip.set_seeds(all_seeds(&names)).await;
+
         tokio::select! {
             () = tokio::time::sleep(RESOLVE_INTERVAL) => {}
             _ = discovered.changed() => {}

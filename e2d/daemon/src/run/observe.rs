@@ -70,20 +70,27 @@ pub(super) fn start(
     if context.store.is_some() {
         tasks.spawn(store::run(context.clone(), events.clone(), pace));
     }
-    let (changes, wanted) = watch::channel(None);
+
+    let (recording, wanted) = watch::channel(None);
     tasks.spawn(delta_writer::run(context.clone(), executor.clone(), events.clone(), wanted));
+
     let audit = watch::Sender::new(None);
     tasks.spawn(super::audit::run(context.clone(), events.clone(), audit.subscribe()));
+
     let (auth, latest) = watch::channel(None);
     tasks.spawn(auth_recorder::run(context.clone(), latest));
+
     let (liveness, duty) = watch::channel(None);
     tasks.spawn(super::liveness::run(context.clone(), events.clone(), duty));
+
     let (machines, suspects) = watch::channel(BTreeSet::new());
     if let Some(program) = context.config.health.cloud_program.clone() {
         tasks.spawn(cloud_program::run(program, events.clone(), suspects));
     }
+
     let lifecycle = watch::Sender::new(Lifecycle::Running(Readiness::Searching));
     #[cfg(feature = "ec2")]
     super::ec2::start(context, events, machines.subscribe(), lifecycle.subscribe(), tasks);
-    Observers { store, etcd, recording: changes, audit, auth, liveness, machines, lifecycle }
+
+    Observers { store, etcd, recording, audit, auth, liveness, machines, lifecycle }
 }

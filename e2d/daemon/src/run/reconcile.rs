@@ -139,10 +139,12 @@ impl Reconciler {
         let StateFiles { identity, state, recall, hold } = files;
         let mut world = World::new(context.now(), context.policy.clone(), context.me.clone(), identity, state, recall);
         *world.local_details_mut() = details::at_startup(&context);
+
         if let Some(child) = executor.child() {
             let gate = convert::gate(child.gate());
             world.on_etcd_started(Process::Running { gate, since: context.now() });
         }
+
         Self {
             world,
             executor,
@@ -168,6 +170,7 @@ impl Reconciler {
     /// Runs the loop until the process should exit or re-exec.
     pub(super) async fn run(mut self, mut inbox: mpsc::Receiver<Event>, signals: Signals) -> LoopExit {
         self.inspect_disk();
+
         loop {
             let tick = if self.world.stopping {
                 STOPPING_TICK
@@ -183,20 +186,24 @@ impl Reconciler {
                 Ok(None) => return LoopExit::Stopped,
                 Err(_) => {}
             }
+
             // The batch is bounded, so that a flood of events or a slow disk cannot starve planning.
             for _ in 0..EVENT_BATCH {
                 let Ok(event) = inbox.try_recv() else { break };
                 self.on_event(event).await;
             }
+
             // Wait for a cancelled drill to delete its copy of the database.
             let is_idle = self.is_idle(Track::Node) && self.is_idle(Track::Drill);
-            if self.world.stopping && self.world.runs().is_none() && is_idle {
+            let has_stopped = self.world.stopping && self.world.runs().is_none();
+            if has_stopped && is_idle {
                 self.gossip.leave().await;
                 return self.await_shutdown(&mut inbox).await;
             }
+
             // Snapshots need not finish: a partial one is never listed, and is retried.
-            if self.service.reexec && !self.world.stopping && self.is_idle(Track::Node) && self.is_idle(Track::Members)
-            {
+            let wants_reexec = self.service.reexec && !self.world.stopping;
+            if wants_reexec && self.is_idle(Track::Node) && self.is_idle(Track::Members) {
                 self.gossip.leave().await;
                 // A queued stop signal would be lost in the re-exec.
                 while let Ok(event) = inbox.try_recv() {
@@ -206,6 +213,7 @@ impl Reconciler {
                     return LoopExit::Reexec;
                 }
             }
+
             self.ping_watchdog();
             self.answer_startup_checks().await;
             self.update_hold().await;
@@ -215,6 +223,7 @@ impl Reconciler {
                 Ok(None) => {}
                 Err(error) => return LoopExit::GossipFailed(error),
             }
+
             // The steps above may have blocked.
             self.world.now = self.context.now();
             if let Some(refusal) = self.reconcile().await {
@@ -239,18 +248,21 @@ impl Reconciler {
             Event::Etcd(poll) => self.on_etcd_poll(*poll),
             Event::Versions(event) => self.on_versions(event),
             Event::Exited(cause) => self.on_etcd_exited(cause),
+
             // The poll predates this node's last write.
-            Event::Store { request_seq: asked, poll } if asked < self.store_polling.valid_from && poll.is_ok() => {}
-            Event::Store { request_seq: asked, poll } => {
+            Event::Store { request_seq, poll } if request_seq < self.store_polling.valid_from && poll.is_ok() => {}
+            Event::Store { request_seq, poll } => {
                 if poll.is_ok() {
-                    self.store_polling.completed = asked;
+                    self.store_polling.completed = request_seq;
                 }
                 self.on_store_poll(*poll);
             }
             Event::Audited { duty, at, result } => self.on_audit(&duty, at, result),
             Event::Liveness { cluster, at, poll } => self.world.observe_liveness(cluster, at, poll),
+
             Event::DiskRevision(revision) => self.world.observe_disk_revision(revision),
             Event::Data(data) => self.world.observe_data_dir(data),
+
             Event::Machine(name) => self.world.me.instance = Some(name),
             Event::Terminated(machines) => self.world.observe_terminated(machines),
             Event::Zone(zone) => self.world.me.zone = Some(zone),
@@ -259,6 +271,7 @@ impl Reconciler {
             Event::Instances(listing) => self.world.observe_instances(listing),
             Event::Terminating { cause, grace } => self.notice_termination(cause, grace),
             Event::TerminationCancelled => self.world.terminating = None,
+
             Event::Gossip(view) => {
                 self.count_gossip(&view);
                 let received = gossip::ingest(&mut self.world, &view, &mut self.gossip_cache);
@@ -269,6 +282,7 @@ impl Reconciler {
                     self.on_peer_hash(node, hash);
                 }
             }
+
             Event::Request(request) => self.on_request(request).await,
             Event::LeaderMoved { request, successor, outcome } => self.on_leader_moved(request, successor, outcome),
             Event::StartupReply(peer, reply) => self.world.observe_startup_reply(peer, reply),
@@ -276,6 +290,7 @@ impl Reconciler {
             Event::Done { track, action, outcome } => self.on_action_done(track, &action, &outcome),
             Event::Hashed { hash, took } => self.on_hashed(hash, took),
             Event::DeltaProgress(progress) => self.on_delta_progress(progress),
+
             Event::Reload => self.reload().await,
             Event::Restoring(bytes) => self.world.on_restore_progress(Some(bytes)),
             Event::Reexec => self.service.reexec = !self.service.exiting,
@@ -325,10 +340,13 @@ impl Reconciler {
         self.world.confirm_restored_hash();
         self.context.binaries.select(e2d_core::protocol::upgrade::select(&self.world));
         let plan = plan::plan(&self.world);
-        let (hold, hash) = (self.holds.current(self.world.now), self.own_hash());
+
+        let hold = self.holds.current(self.world.now);
+        let hash = self.own_hash();
         self.gossip.publish(&self.world, &plan, hold.as_ref(), hash.as_ref()).await;
         self.gossip.send_startup_check(&self.world);
         self.executor.prefetch(&self.world);
+
         self.count_verdicts(&plan.report);
         self.track_backup_lag(plan.recording);
         self.supervise_backups();
@@ -337,25 +355,29 @@ impl Reconciler {
         }
         self.update_degraded(&plan.report);
         self.publish(&plan.report);
+
         let actions: Vec<(Track, Action)> = plan.actions().map(|(track, action)| (track, action.clone())).collect();
-        self.observers.recording.send_if_modified(|before| std::mem::replace(before, plan.recording) != plan.recording);
+        send_if_changed(&self.observers.recording, plan.recording);
         let awaits_listing = self.awaits_listing(plan.node.as_ref());
         let Plan { look_every, report, .. } = plan;
+
         self.log_waits(&report);
         self.log_quota_exceeded(&report);
+
         self.poll_for_new_lineage();
         self.pace_etcd_polling(&report);
-        let suspects = safety::suspect_instances(&self.world);
-        self.observers.machines.send_if_modified(|before| std::mem::replace(before, suspects.clone()) != suspects);
+        send_if_changed(&self.observers.machines, safety::suspect_instances(&self.world));
         self.pace_store_polling(look_every);
-        let duty = e2d_core::protocol::liveness::duty(&self.world);
-        self.observers.liveness.send_if_modified(|before| std::mem::replace(before, duty.clone()) != duty);
+        send_if_changed(&self.observers.liveness, e2d_core::protocol::liveness::duty(&self.world));
+
         let decisions = report.lines.into_iter().filter(|line| matches!(line.verdict, Verdict::Act(_)));
-        let mut names = decisions.map(|line| line.decision);
+        let mut decision_names = decisions.map(|line| line.decision);
+
         // Operator requests take precedence over planned actions.
         self.start_requests();
         for (track, action) in actions {
-            let name = names.next().unwrap_or_default();
+            let name = decision_names.next().unwrap_or_default();
+
             // Exiting during a start would leave etcd unsupervised.
             if let Action::Refuse { why } = action {
                 if !self.is_idle(track) {
@@ -370,14 +392,26 @@ impl Reconciler {
                 );
                 return Some(why);
             }
+
             let is_deferred = track == Track::Node && awaits_listing;
-            if self.is_idle(track) && !is_deferred && (!self.service.reexec || self.world.stopping) {
+            let wants_reexec = self.service.reexec && !self.world.stopping;
+            if self.is_idle(track) && !is_deferred && !wants_reexec {
                 if !matches!(action, Action::Recall(_)) {
                     tracing::info!(decision = name, act = %action, "starting action");
                 }
                 self.begin(track, name, action);
             }
         }
+
         None
     }
+}
+
+/// Stores a value, and wakes the receivers only if it differs from the previous one.
+fn send_if_changed<T: PartialEq>(sender: &watch::Sender<T>, value: T) {
+    sender.send_if_modified(|current| {
+        let has_changed = *current != value;
+        *current = value;
+        has_changed
+    });
 }

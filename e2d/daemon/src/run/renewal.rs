@@ -67,33 +67,38 @@ pub(super) async fn watch_files(context: Arc<Context>, events: mpsc::Sender<Even
 impl Watcher {
     fn poll(mut self) -> Self {
         let Some(certificates) = &self.context.certificates else { return self };
+
         let second = Timestamp::now().as_second();
-        let has_stepped = second - std::mem::replace(&mut self.polled, second) > CLOCK_STEP_SECONDS;
+        let has_stepped = second - self.polled > CLOCK_STEP_SECONDS;
+        self.polled = second;
+
         let dates = certificates.expiries();
         let is_not_yet_valid = dates.iter().any(|certificate| second < certificate.not_before_seconds);
         let expired_by_clock_step =
             has_stepped && dates.iter().any(|certificate| second > certificate.not_after_seconds);
+
         let should_reissue =
             is_not_yet_valid && self.reissued_at.is_none_or(|reissued| reissued.elapsed() >= REISSUE_INTERVAL);
-        if should_reissue
-            || expired_by_clock_step
-            || self.renewed_at.is_none_or(|renewed| renewed.elapsed() >= RENEW_INTERVAL)
-        {
+        let is_renewal_due = self.renewed_at.is_none_or(|renewed| renewed.elapsed() >= RENEW_INTERVAL);
+        if should_reissue || expired_by_clock_step || is_renewal_due {
             renew(&certificates.keys);
             self.renewed_at = Some(Instant::now());
         }
         if should_reissue {
             self.reissued_at = Some(Instant::now());
         }
+
         // A file that was refused as not yet valid becomes valid without changing.
         let became_valid = !is_not_yet_valid && self.reissued_at.take().is_some() && !certificates.is_current();
-        let now = stamps(certificates);
+        let file_stamps = stamps(certificates);
         // A renewal replaces several files, so wait until they stop changing.
-        if became_valid || (now != self.loaded && now == self.last_seen) {
+        let has_settled_change = file_stamps != self.loaded && file_stamps == self.last_seen;
+        if became_valid || has_settled_change {
             certificates.reload();
-            self.loaded = now;
+            self.loaded = file_stamps;
         }
-        self.last_seen = now;
+        self.last_seen = file_stamps;
+
         let rejections = self.rejections.poll();
         *certificates.rejections.write().unwrap_or_else(PoisonError::into_inner) = rejections;
         self
@@ -132,12 +137,14 @@ fn renew(keys: &Keys) {
             );
         }
     };
+
     let is_pair =
         |cert: &Utf8PathBuf, key: &Utf8PathBuf| cert.extension() == Some("crt") && *key == cert.with_extension("key");
     let pairs = [server, peer].into_iter().filter(|pair| is_pair(&pair.cert, &pair.key));
-    let pairs: Vec<Utf8PathBuf> = pairs.map(|pair| pair.cert.clone()).collect();
-    for (file, state) in renew::run(&pairs, &[issuer], Timestamp::now()) {
-        match state {
+    let certificates: Vec<Utf8PathBuf> = pairs.map(|pair| pair.cert.clone()).collect();
+
+    for (file, result) in renew::run(&certificates, &[issuer], Timestamp::now()) {
+        match result {
             RenewalResult::Seen(outcome) if outcome.done.is_empty() => {}
             RenewalResult::Seen(outcome) => {
                 let action = outcome.done.last().map(ToString::to_string);

@@ -181,9 +181,11 @@ impl Replicator {
     }
 
     async fn run_snapshots(self: Arc<Self>, snapshot_interval: Duration) {
-        let (mut duties, mut session) = (self.duty.subscribe(), None);
+        let mut duties = self.duty.subscribe();
+        let mut session = None;
         let first_retry = RETRY_INTERVAL.min(self.interval);
         let mut retry = first_retry;
+
         while let Some(duty) = duties.wait_for(Option::is_some).await.ok().and_then(|duty| *duty) {
             let session = session.get_or_insert_with(|| Session {
                 copier: Copier::new(self.route.clone(), duty.node),
@@ -192,15 +194,18 @@ impl Replicator {
                 snapshot_interval,
             });
             let error = Box::pin(self.synchronize(session, duty)).await.err();
+
             // Back off, because a retry may transfer a whole snapshot.
-            let wait;
-            (wait, retry) =
-                if error.is_some() { (retry, LAG_LIMIT.min(retry * 2)) } else { (COMPARE_INTERVAL, first_retry) };
+            let has_failed = error.is_some();
+            let wait = if has_failed { retry } else { COMPARE_INTERVAL };
+            retry = if has_failed { LAG_LIMIT.min(retry * 2) } else { first_retry };
+
             if error.as_ref().is_some_and(ReplicaError::is_refusal) {
                 self.plan.send_replace(None);
                 self.progress().reach = None;
             }
             self.progress().snapshot_error = error;
+
             tokio::select! {
                 _ = timeout(wait, duties.changed()) => {}
                 () = self.needs_repair.notified() => tokio::time::sleep(REPAIR_DELAY).await,

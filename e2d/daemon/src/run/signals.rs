@@ -75,12 +75,14 @@ pub(super) async fn forward(signals: Signals, events: mpsc::Sender<Event>) {
         );
         return;
     };
+
     // Replay signals that arrived before these streams existed.
     for early in signals.received() {
         if events.send(to_event(early)).await.is_err() {
             return;
         }
     }
+
     loop {
         let received = tokio::select! {
             _ = term.recv() => Signal::SIGTERM,

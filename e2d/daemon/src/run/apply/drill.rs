@@ -33,10 +33,13 @@ impl Executor {
     async fn try_drill(&self, id: SnapshotId, world: &World) -> Result<Outcome, Box<dyn Error + Send + Sync>> {
         let store = self.context.store.as_ref().ok_or("no backup store is configured")?;
         let by = world.node().ok_or("this node has no ID yet")?;
-        let (etcd, binaries) = (self.context.binaries.etcd().await?, self.context.binaries.restore().await?);
+        let etcd = self.context.binaries.etcd().await?;
+        let binaries = self.context.binaries.restore().await?;
         let keys = &self.context.backup_keys;
+
         let contents = catalogue::read(store, keys).await?;
         let listed = contents.find(id).ok_or("the snapshot is no longer in the backup store")?;
+
         // Use the latest backed-up revision, because the one at planning time may have been compacted since.
         let snapshot = &listed.archive;
         let mut revision = contents.reachable_revision(listed);
@@ -47,13 +50,14 @@ impl Executor {
             revision = gap.written;
         }
 
-        let held = ClusterHash::fetch(&self.client().await?, revision).await?;
+        let cluster_hash = ClusterHash::fetch(&self.client().await?, revision).await?;
         let dir = DrillDir::new(&self.context.state_dir)?;
         let backup =
             Backup { store, keys, snapshot, revision, is_verified: listed.verified.is_some(), packs: Packs::Ignore };
-        let result = drill(backup, &etcd, &binaries, Some(&held), &dir).await;
+        let result = drill(backup, &etcd, &binaries, Some(&cluster_hash), &dir).await;
         dir.remove().await;
         let result = result?;
+
         let name = snapshot.name();
         let message = match &result {
             DrillResult::Equal(took) => {
@@ -71,6 +75,7 @@ impl Executor {
                 format!("failed: {reason}")
             }
         };
+
         let drill = Drill { ended_at: jiff::Timestamp::now(), by, revision, result };
         record_drill(&**store, snapshot, &drill, Nonce(rand::random())).await?;
         Ok(Outcome::Drilled { message, passed: drill.failure_reason().is_none() })

@@ -37,10 +37,12 @@ impl Executor {
             Ok(flags) => flags,
             Err(error) => return Outcome::Failed(chain(&error)),
         };
+
         let gate = if launch.gate == Gate::Gated { Some(self.shut_client_ports(etcd.version).await) } else { None };
         if let Some(Err(why)) = &gate {
             tracing::info!(%why, "etcd will restart to open its client port");
         }
+
         let spawned = match gate {
             Some(Ok(gate)) => child::spawn_behind(&etcd, &flags, gate),
             _ => child::spawn(&etcd, &flags),
@@ -81,8 +83,10 @@ impl Executor {
             child.kill().await;
             return Outcome::Done;
         }
+
         // When the whole cluster stops, there is no successor.
-        let successor = operator::choose_transfer_target(world).ok().filter(|_| !matches!(why, StopReason::Sealing(_)));
+        let is_cluster_stopping = matches!(why, StopReason::Sealing(_));
+        let successor = if is_cluster_stopping { None } else { operator::choose_transfer_target(world).ok() };
         let mut still_leads = false;
         if let Some(successor) = successor
             && let Err(error) = self.hand_over(successor, world.now).await
@@ -95,24 +99,29 @@ impl Executor {
             );
             still_leads = true;
         }
+
         // The plan has already stopped the delta writer; wait for it to close its watch.
         let _closed = tokio::time::timeout(WATCH_CLOSE_TIMEOUT, self.watch_permit.acquire()).await;
         if world.stopping {
             self.stop_polling.cancel();
         }
-        if matches!(why, StopReason::Reopen | StopReason::Republish) && !still_leads {
+
+        let served_no_clients = matches!(why, StopReason::Reopen | StopReason::Republish);
+        if served_no_clients && !still_leads {
             // Killing is safe: no client was served, and the WAL is durable. If all members stopped gracefully at once,
             // the leader would spend 7 s trying to transfer leadership.
             child.kill().await;
         } else {
             child.stop(STOP_TIMEOUT).await;
         }
+
         // Upload the last writes now, because the disk may be lost before a final snapshot is taken.
         if world.stopping {
             Box::pin(self.back_up_last_writes(world)).await;
-        } else if matches!(why, StopReason::Sealing(_)) {
+        } else if is_cluster_stopping {
             self.upload_final_delta(world).await;
         }
+
         Outcome::Done
     }
 
@@ -140,12 +149,14 @@ impl Executor {
         let Some(membership) = world.state.place else {
             return Outcome::Failed("this node is not a cluster member".into());
         };
+
         let marker = serde_json::json!({
             "time": jiff::Timestamp::now(),
             "archive": snapshot,
             "epoch": membership.epoch,
             "claim": membership.claim,
         });
+
         self.call(world.now, async |client| {
             // Alarms are restored with the snapshot, and would block writing the marker.
             for alarm in client.alarms().await? {
@@ -157,6 +168,7 @@ impl Executor {
                 );
                 client.disarm(alarm).await?;
             }
+
             client.mark_restored(marker.to_string().as_bytes()).await.map(|_| Outcome::Done)
         })
         .await

@@ -44,6 +44,7 @@ impl Executor {
     /// Uploads the revisions in the stopped etcd's database that follow the last delta.
     pub(super) async fn upload_final_delta(&self, world: &World) -> FinalDelta {
         auth_recorder::flush(&self.context, world).await;
+
         let Some(recording) = deltas::stream_to_flush(world) else { return FinalDelta::Done };
         let Some(store) = self.context.store.clone() else { return FinalDelta::Done };
         let flush = Flush {
@@ -54,10 +55,12 @@ impl Executor {
             database: self.context.data_dir.join(DATABASE),
             delta_bytes: self.context.config.snapshots.delta_bytes,
         };
+
         // A learner can be stopped before etcd has created its database.
         if world.state.phase == Phase::Joining && !flush.database.exists() {
             return FinalDelta::Done;
         }
+
         let outcome = flush.run().await;
         match &outcome {
             Ok(Some(through)) => tracing::info!(%through, "final delta uploaded"),
@@ -168,12 +171,16 @@ fn classify<E: Error + Send + Sync + 'static>(disposition: fn(&E) -> Disposition
 /// Reads about `size_bytes` of whole revisions after `follows`. Returns `None` if there are none.
 fn read_delta(file: File, follows: Revision, size_bytes: usize) -> Result<Option<Delta>, FlushError> {
     let mut database = Database::open(file)?;
+
     // Compaction can drop part of a revision, which consecutive revision numbers would not reveal.
     let (oldest, _) = database.revisions()?;
     if oldest > follows {
         return Err(FlushError::Compacted(follows));
     }
-    let (mut joint, mut bytes) = (RevisionDigest::at(follows), 0);
+
+    // The digest of revision `follows` links this delta to the previous one.
+    let mut joint = RevisionDigest::at(follows);
+    let mut bytes = 0;
     let mut records: Vec<Record> = Vec::new();
     for record in database.since(follows)? {
         let record = record?;
@@ -181,21 +188,26 @@ fn read_delta(file: File, follows: Revision, size_bytes: usize) -> Result<Option
             joint.add(&record);
             continue;
         }
-        let at = records.last().map_or(follows, |last| last.position.revision);
-        if bytes >= size_bytes && record.position.revision > at {
+
+        let last_revision = records.last().map_or(follows, |last| last.position.revision);
+        let starts_revision = record.position.revision > last_revision;
+        if bytes >= size_bytes && starts_revision {
             break;
         }
+
         bytes += record.value.len();
         records.push(record);
     }
     if records.is_empty() {
         return Ok(None);
     }
+
     let mut lease_ids = BTreeSet::new();
     for record in &records {
         lease_ids.insert(record.lease()?);
     }
     let leases: Vec<Lease> = database.leases()?.into_iter().filter(|lease| lease_ids.contains(&lease.id)).collect();
+
     Ok(Some(Delta { follows, joint: joint.digest(), leases, records }))
 }
 

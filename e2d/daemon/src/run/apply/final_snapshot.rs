@@ -37,18 +37,23 @@ impl Executor {
         let store = self.context.store.as_ref().ok_or("no backup store is configured")?;
         let (membership, node) = world.state.place.zip(world.node()).ok_or("this node is not a cluster member")?;
         let Some(DataDir::Member(data)) = &world.data else { return Err("the data directory has no etcd data".into()) };
+
         let unlimited_store = store.to_the_last_byte();
         let store = unlimited_store.as_ref().unwrap_or(store);
         let contents = catalogue::read(store, &self.context.backup_keys).await.map_err(|error| chain(&error))?;
+
         let is_stored = |listed: &&ListedSnapshot| {
             let Manifest { lineage, epoch, node_id, raft_term, raft_index, sealed, .. } = listed.archive.manifest;
-            let is_ours = (lineage, epoch, node_id, sealed) == (membership.lineage, membership.epoch, node, true);
-            is_ours && (raft_term, raft_index) == (data.last_term, data.index) && listed.unread.is_none()
+            let is_own_final_snapshot =
+                sealed && lineage == membership.lineage && epoch == membership.epoch && node_id == node;
+            let matches_disk = raft_term == data.last_term && raft_index == data.index;
+            is_own_final_snapshot && matches_disk && listed.unread.is_none()
         };
         let snapshot = match contents.archives.iter().find(is_stored) {
             Some(stored) => stored.archive.clone(),
             None => Box::pin(self.store_copy(&**store, membership, node, data, world)).await?,
         };
+
         let verified = self.verify(&**store, &snapshot, node).await;
         // One damaged snapshot may be the store's fault, so the local data is blamed only after an earlier failure.
         if let Err(error @ VerifyError::Damaged { .. }) = &verified
@@ -57,6 +62,7 @@ impl Executor {
         {
             self.report_damage(world, error.to_string()).await;
         }
+
         let receipt = verified.map_err(|error| error.to_string())?;
         Ok(Outcome::SnapshotTaken(Box::new(receipt)))
     }
@@ -71,11 +77,14 @@ impl Executor {
         world: &World,
     ) -> Result<StoredSnapshot, String> {
         let etcd = self.context.binaries.etcd().await.map_err(|error| chain(&error))?;
-        let (data_dir, scratch) = (self.context.data_dir.clone(), self.context.state_dir.join(SCRATCH));
+
+        let data_dir = self.context.data_dir.clone();
+        let scratch = self.context.state_dir.join(SCRATCH);
         durable::remove_tree(&scratch).map_err(|error| error.to_string())?;
         let copy = scratch.join("data");
         let copied = tokio::task::spawn_blocking(move || datadir::copy_as_committed(&data_dir, None, &copy)).await;
         copied.map_err(|error| error.to_string())?.map_err(|error| chain(&error))?;
+
         let server = Scratch::start(&etcd, &scratch).await;
         if let Err(error) = &server
             && damage::is_caused_by_data(error, &etcd, &scratch).await
@@ -83,8 +92,9 @@ impl Executor {
             self.report_damage(world, chain(error)).await;
         }
         let server = server.map_err(|error| chain(&error))?;
+
         let status = server.client().status().await.map_err(|error| chain(&error))?;
-        let statement = SnapshotMetadata {
+        let metadata = SnapshotMetadata {
             lineage: membership.lineage,
             epoch: membership.epoch,
             nonce: Nonce(rand::random()),
@@ -100,7 +110,8 @@ impl Executor {
             sealed: true,
             created_at: jiff::Timestamp::now(),
         };
-        let snapshot = write(store, &self.context.backup_keys, server.client(), &statement).await?;
+        let snapshot = write(store, &self.context.backup_keys, server.client(), &metadata).await?;
+
         server.kill().await;
         durable::remove_tree(&scratch).map_err(|error| error.to_string())?;
         Ok(snapshot)

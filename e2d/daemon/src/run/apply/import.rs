@@ -18,33 +18,34 @@ impl Executor {
     }
 
     async fn try_import(&self, world: &World) -> Result<(), String> {
-        let (site, keys) = (&self.context.config.site, &self.context.backup_keys);
+        let site = &self.context.config.site;
+        let keys = &self.context.backup_keys;
+        let scratch = &self.context.state_dir;
         let store = self.context.store.as_ref().ok_or("no backup store is configured")?;
         let node = world.node().ok_or("this node has no ID yet")?;
+
         if let Some(settings) = &self.context.config.cluster.restore_from {
-            let (scratch, failed) = (&self.context.state_dir, |error| format!("--restore-from: {}", chain(&error)));
+            let failed = |error| format!("--restore-from: {}", chain(&error));
             let selected = restore_from::select(settings, site, scratch).await.map_err(failed)?;
             let snapshot = selected.import((&**store, keys), scratch).await.map_err(failed)?;
             self.verify(&**store, &snapshot, node).await.map_err(|error| error.to_string())?;
+
             if selected.has_outdated_users {
                 tracing::warn!(reason = %Code::AuthChangesLost, "{}", auth::OUTDATED_USERS_WARNING);
             }
-            let (from, revision) = (selected.source.store.describe(), selected.revision);
+            let from = selected.source.store.describe();
+            let revision = selected.revision;
             tracing::info!(from, %revision, archive = %snapshot.id, "imported another cluster's backup");
             return Ok(());
         }
+
         let found = legacy_backup::open_newest(&site.store, &site.aws).await.map_err(|error| chain(&error))?;
         let backup = found.name.clone();
-        let imported = legacy_backup::import(
-            found,
-            site.ca_key.as_deref(),
-            &site.etcd_auth,
-            (&**store, keys),
-            &self.context.state_dir,
-        )
-        .await;
+        let imported =
+            legacy_backup::import(found, site.ca_key.as_deref(), &site.etcd_auth, (&**store, keys), scratch).await;
         let snapshot = imported.map_err(|error| chain(&error))?;
         self.verify(&**store, &snapshot, node).await.map_err(|error| error.to_string())?;
+
         tracing::info!(backup, archive = %snapshot.id, "imported Go e2d backup");
         Ok(())
     }

@@ -54,15 +54,18 @@ impl Executor {
         world: &World,
     ) -> Outcome {
         let is_own = world.state.place.is_some_and(|membership| membership.member == member);
+
         // A running snapshot would block the defragmentation, which in turn blocks clients.
         let lock = if is_own { self.snapshot_lock.try_lock().map(Some) } else { Ok(None) };
         let Ok(_lock) = lock else { return Outcome::Failed("a snapshot of this member is in progress".into()) };
+
         if let Some(successor) = successor
             && let Err(error) = self.move_leader(successor, world.now).await
         {
             return Outcome::Failed(error);
         }
-        let done = async {
+
+        let defragmentation = async {
             let client = if is_own { self.client().await? } else { self.client_at(url).await? };
             let before = client.status().await?;
             if before.member != member {
@@ -71,9 +74,11 @@ impl Executor {
             if successor.is_none() {
                 self.check_plan_age(world.now)?;
             }
+
             let started = Instant::now();
             client.with_timeout(DEFRAG_TIMEOUT).defragment().await?;
             let took = started.elapsed();
+
             let Status { database_bytes, used_bytes, .. } = client.status().await?;
             tracing::info!(
                 %member,
@@ -82,15 +87,20 @@ impl Executor {
                 ?took,
                 "database defragmented"
             );
+
             let listed = world.members().into_iter().flatten().find(|listed| listed.id == member);
-            let quota_bytes =
-                listed.and_then(|listed| defrag::database_size(world, listed)).map_or(0, |space| space.quota_bytes);
+            let size = listed.and_then(|listed| defrag::database_size(world, listed));
+            let quota_bytes = size.map_or(0, |size| size.quota_bytes);
             Ok::<_, Box<dyn Error + Send + Sync>>(Defragmented {
                 took,
                 left: DatabaseSize { file_bytes: database_bytes, used_bytes, quota_bytes },
             })
         };
-        done.await.map_or_else(|error| Outcome::Failed(chain(&*error)), Outcome::Defragmented)
+
+        match defragmentation.await {
+            Ok(defragmented) => Outcome::Defragmented(defragmented),
+            Err(error) => Outcome::Failed(chain(&*error)),
+        }
     }
 
     /// Connects to another member's etcd.

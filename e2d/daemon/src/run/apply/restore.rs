@@ -32,14 +32,17 @@ impl Executor {
     async fn try_restore(&self, source: &Source, launch: &Launch, world: &World) -> Result<(), String> {
         let store: &Arc<dyn Store> = self.context.store.as_ref().ok_or("no backup store is configured")?;
         let binaries = self.context.binaries.restore().await.map_err(|error| chain(&error))?;
+
         let contents = catalogue::read(store, &self.context.backup_keys).await.map_err(|error| chain(&error))?;
         let listed = contents
             .find(source.archive)
             .ok_or_else(|| format!("snapshot {} is not in the backup store", source.archive))?;
         self.check_auth(&**store, &contents, &listed.archive, world).await?;
+
         let launch = convert::launch(&self.context, launch).map_err(|error| chain(&error))?;
         let database = self.context.state_dir.join(RESTORED_DATABASE);
-        let (keys, snapshot) = (&self.context.backup_keys, &listed.archive);
+        let keys = &self.context.backup_keys;
+        let snapshot = &listed.archive;
         let backup = Backup {
             store,
             keys,
@@ -48,9 +51,11 @@ impl Executor {
             is_verified: listed.verified.is_some(),
             packs: Packs::Use,
         };
+
         let prefetched = self.take_prefetched(snapshot.id).await;
         let restored =
             backup.restore_with(prefetched, &binaries, &launch, &database, source.bump, &self.fetched_bytes).await;
+
         match (&restored, world.node()) {
             (Err(RestoreBackupError::Fetch(error)), Some(node)) if error.is_damage() => {
                 let marked = snapshot::mark_damaged(
@@ -77,6 +82,7 @@ impl Executor {
             }
             _ => {}
         }
+
         restored.map(drop).map_err(|error| chain(&error))
     }
 

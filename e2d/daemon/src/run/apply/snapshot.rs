@@ -49,13 +49,15 @@ impl Executor {
         let store = self.context.store.as_ref().ok_or("no backup store is configured")?;
         let (membership, node) = world.state.place.zip(world.node()).ok_or("this node is not a cluster member")?;
         let client = self.client().await.map_err(|error| chain(&error))?;
+
+        // An earlier attempt may have left an unverified snapshot. If it is intact and current, no new one is needed.
         let (unverified, damaged) = find_unverified(&**store, &self.context.backup_keys, &membership).await?;
-        let verify_stored = match unverified {
+        let previous = match unverified {
             Some(snapshot) => Some((snapshot.manifest.created_at, self.verify(&**store, &snapshot, node).await)),
             None => None,
         };
         let status = client.status().await.map_err(|error| chain(&error))?;
-        match verify_stored {
+        match previous {
             Some((_, Ok(receipt))) if receipt.revision >= status.revision => return Ok(receipt),
             None | Some((_, Ok(_))) => {}
             Some((_, Err(error @ VerifyError::Damaged { .. }))) => tracing::warn!(
@@ -68,12 +70,14 @@ impl Executor {
             }
             Some((_, Err(error))) => return Err(error.to_string()),
         }
+
         // Snapshots that were damaged after their verification say nothing about the database.
         let has_failed = world.failures.contains_key(&Kind::Archive);
         if has_failed && let Some(error) = damage_backoff(&damaged, world.policy.archive_interval) {
             return Err(error);
         }
-        let statement = SnapshotMetadata {
+
+        let metadata = SnapshotMetadata {
             lineage: membership.lineage,
             epoch: membership.epoch,
             nonce: Nonce(rand::random()),
@@ -87,8 +91,11 @@ impl Executor {
             sealed: false,
             created_at: jiff::Timestamp::now(),
         };
-        let snapshot = write(&**store, &self.context.backup_keys, &client, &statement).await?;
-        let (keys, scratch, nonce) = (&self.context.backup_keys, &self.context.state_dir, Nonce(rand::random()));
+        let keys = &self.context.backup_keys;
+        let snapshot = write(&**store, keys, &client, &metadata).await?;
+
+        let scratch = &self.context.state_dir;
+        let nonce = Nonce(rand::random());
         let check = snapshot::check_written(&**store, keys, &snapshot, scratch, node, nonce, jiff::Timestamp::now());
         await_check(&**store, &snapshot, Box::pin(check)).await.map_err(|error| error.to_string())
     }
@@ -232,13 +239,13 @@ pub(super) async fn write(
 async fn write_from(
     store: &dyn Store,
     keys: &Keys,
-    statement: &SnapshotMetadata,
+    metadata: &SnapshotMetadata,
     mut source: DuplexStream,
     mut pump: JoinHandle<Result<(), String>>,
 ) -> Result<StoredSnapshot, String> {
-    let writing =
-        snapshot::write(store, keys, statement, SnapshotForm::WithDigest, Compression::default(), &mut source);
+    let writing = snapshot::write(store, keys, metadata, SnapshotForm::WithDigest, Compression::default(), &mut source);
     let mut writing = std::pin::pin!(writing);
+
     let upload_timeout = store.patience(0) + UPLOAD_TIMEOUT;
     let (written, pumped) = tokio::select! {
         // The upload sees a pump failure only as EOF. The actual error follows shortly.
@@ -246,17 +253,17 @@ async fn write_from(
         pumped = &mut pump => (tokio::time::timeout(upload_timeout, writing).await.ok(), Some(pumped)),
     };
     pump.abort();
-    let why = match pumped {
+
+    let pump_error = match pumped {
         Some(Ok(Err(why))) => Some(why),
         _ => None,
     };
-    match (written, why) {
+    match (written, pump_error) {
         (Some(Ok(snapshot)), _) => Ok(snapshot),
         (Some(Err(error)), Some(why)) => Err(format!("{}: {why}", chain(&error))),
         (Some(Err(error)), None) => Err(chain(&error)),
-        (None, why) => {
-            Err(why.unwrap_or_else(|| format!("completing the upload timed out after {} s", upload_timeout.as_secs())))
-        }
+        (None, Some(why)) => Err(why),
+        (None, None) => Err(format!("completing the upload timed out after {} s", upload_timeout.as_secs())),
     }
 }
 

@@ -27,37 +27,51 @@ struct Cache {
 
 pub(super) async fn run(shared: Arc<Shared>, method: Discovery) {
     let Shared { context, session, .. } = &*shared;
+
     let path = context.state_dir.join("discovery");
     let cache: Cache = std::fs::read(&path).ok().and_then(|bytes| local_state::decode(&bytes).ok()).unwrap_or_default();
     context.discovered.send_replace(cache.addresses);
-    let (started, mut incomplete_since) = (Instant::now(), None::<Instant>);
+
+    let started = Instant::now();
+    let mut incomplete_since: Option<Instant> = None;
     let mut unresolved = Vec::new();
     loop {
         let problems = match Box::pin(session.discover(&method)).await {
             Ok(found) => {
                 let mut addresses: BTreeSet<_> = found.addresses(context.config.network.gossip()).collect();
-                let is_new = !found.unresolved.keys().eq(&unresolved);
+                let unresolved_changed = !found.unresolved.keys().eq(&unresolved);
                 unresolved = found.unresolved.keys().cloned().collect();
                 if let Some(error) = found.unresolved.values().next() {
                     // The instances of an impaired zone may still be running.
                     addresses.extend(context.discovered.borrow().iter());
-                    if is_new {
+                    if unresolved_changed {
                         tracing::info!(instances = ?unresolved, %error, "EC2 cannot describe some instances");
                     }
                 }
+
                 if !addresses.is_empty() && addresses != *context.discovered.borrow() {
                     tracing::info!(?addresses, "discovered peers");
                     context.discovered.send_replace(addresses.clone());
                     tokio::task::block_in_place(|| save(&path, addresses));
                 }
-                shared.report(Event::Zones(found.instances.into_iter().filter_map(|found| found.zone).collect())).await;
-                incomplete_since = (!found.problems.is_empty()).then(|| incomplete_since.unwrap_or_else(Instant::now));
-                if incomplete_since.is_some_and(|since| since.elapsed() >= GRACE) { found.problems } else { vec![] }
+
+                let zones = found.instances.into_iter().filter_map(|instance| instance.zone).collect();
+                shared.report(Event::Zones(zones)).await;
+
+                if found.problems.is_empty() {
+                    incomplete_since = None;
+                } else {
+                    incomplete_since.get_or_insert_with(Instant::now);
+                }
+                let is_persistent = incomplete_since.is_some_and(|since| since.elapsed() >= GRACE);
+                if is_persistent { found.problems } else { vec![] }
             }
             Err(error) => vec![error.to_string()],
         };
+
         let messages = problems.iter().map(|problem| format!("peer discovery: {problem}. Next: `e2d doctor`"));
         context.degraded.set(Code::DiscoveryFailed, messages);
+
         tokio::time::sleep(backoff(started, MAX_INTERVAL)).await;
     }
 }

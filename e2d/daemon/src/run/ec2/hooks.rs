@@ -58,6 +58,7 @@ fn is_termination(target: Option<&str>) -> bool {
 async fn watch_notices(shared: &Shared, target: &watch::Sender<Target>) {
     let imds = shared.session.imds().await;
     let mut was_interrupted = false;
+
     loop {
         if let Ok(state @ Some(_)) = imds.target_state().await
             && state != target.borrow().state
@@ -69,6 +70,7 @@ async fn watch_notices(shared: &Shared, target: &watch::Sender<Target>) {
                 shared.report(Event::Terminating { cause: "Auto Scaling termination", grace: HOOK_GRACE }).await;
             }
         }
+
         match imds.is_interrupted().await {
             Ok(true) if !was_interrupted => {
                 was_interrupted = true;
@@ -81,6 +83,7 @@ async fn watch_notices(shared: &Shared, target: &watch::Sender<Target>) {
             }
             _ => {}
         }
+
         tokio::time::sleep(POLL_INTERVAL).await;
     }
 }
@@ -90,9 +93,12 @@ async fn watch_root_volume(shared: &Shared, target: &watch::Sender<Target>) {
     if shared.context.config.health.hooks == Hooks::None {
         return;
     }
+
     let started = Instant::now();
     loop {
-        tokio::time::sleep(backoff(started, REPLACEMENT_INTERVAL).max(REPLACEMENT_INTERVAL / 4)).await;
+        let interval = backoff(started, REPLACEMENT_INTERVAL).max(REPLACEMENT_INTERVAL / 4);
+        tokio::time::sleep(interval).await;
+
         let state = match shared.session.membership().await {
             Ok(Some(member)) => member.state,
             Err(Error::Denied(_)) => {
@@ -101,6 +107,7 @@ async fn watch_root_volume(shared: &Shared, target: &watch::Sender<Target>) {
             }
             Ok(None) | Err(_) => continue,
         };
+
         let was_replacing = target.borrow().replaces_root_volume;
         if state == REPLACEMENT_WAIT && !was_replacing {
             target.send_modify(|target| target.replaces_root_volume = true);
@@ -166,19 +173,24 @@ async fn serve(shared: &Shared, transition: Transition, lifecycle: &mut watch::R
         };
         let mut interval =
             if step == Step::Complete { backoff(started, HEARTBEAT_INTERVAL) } else { HEARTBEAT_INTERVAL };
+
         if step != Step::Ignore {
             let result = Box::pin(apply(shared, transition, step, started)).await;
             let problem = result.as_ref().err().map(|error| {
                 format!("lifecycle hooks: {error}. Next: `e2d doctor`, or set --lifecycle-hooks none if there are none")
             });
             shared.context.degraded.set(Code::LifecycleHookFailed, problem);
+
             match result {
                 Ok(true) => return,
                 Err(Error::Denied(_)) => interval = backoff(started, Duration::from_mins(5)),
                 _ => {}
             }
         }
-        if let Ok(Err(_)) = tokio::time::timeout(interval, lifecycle.changed()).await {
+
+        let changed = tokio::time::timeout(interval, lifecycle.changed()).await;
+        let has_reconciler_exited = matches!(changed, Ok(Err(_)));
+        if has_reconciler_exited {
             return;
         }
     }

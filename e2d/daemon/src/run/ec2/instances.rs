@@ -15,6 +15,7 @@ const MAX_INTERVAL: Duration = Duration::from_secs(10);
 pub(super) async fn run(shared: Arc<Shared>, mut suspects: watch::Receiver<BTreeSet<String>>) {
     let mut changed_at = Instant::now();
     let has_program = shared.context.config.health.cloud_program.is_some();
+
     let identity = loop {
         match shared.session.identity().await {
             Ok(identity) => break identity,
@@ -25,24 +26,31 @@ pub(super) async fn run(shared: Arc<Shared>, mut suspects: watch::Receiver<BTree
     };
     let own = &identity.instance_id;
     shared.report(Event::Zone(identity.availability_zone.clone())).await;
+
     // `--cloud-program` uses its own machine names and reports terminations itself.
     if has_program {
         return;
     }
     shared.report(Event::Machine(own.clone())).await;
+
     let mut knows_launch = false;
     loop {
-        let asked = suspects.borrow_and_update().clone();
-        if !asked.is_empty() || !knows_launch {
-            let found = Box::pin(describe(&shared, own, &asked)).await;
-            let listed = found.as_ref().ok().and_then(|lookup| lookup.found.iter().find(|found| found.id == *own));
-            if let Some(launch) = listed.and_then(|own| own.launch.clone()) {
+        let suspect_ids = suspects.borrow_and_update().clone();
+        if !suspect_ids.is_empty() || !knows_launch {
+            let described = Box::pin(describe(&shared, own, &suspect_ids)).await;
+            if let Ok(lookup) = &described
+                && let Some(own_instance) = lookup.found.iter().find(|instance| instance.id == *own)
+                && let Some(launch) = own_instance.launch.clone()
+            {
                 knows_launch = true;
                 shared.report(Event::Launch(launch)).await;
             }
-            let listing = found.and_then(|lookup| listing(own, asked, lookup)).map_err(|error| error.to_string());
+
+            let listing =
+                described.and_then(|lookup| listing(own, suspect_ids, lookup)).map_err(|error| error.to_string());
             shared.report(Event::Instances(listing)).await;
         }
+
         match tokio::time::timeout(backoff(changed_at, MAX_INTERVAL), suspects.changed()).await {
             Ok(Ok(())) => changed_at = Instant::now(),
             Ok(Err(_)) => return,

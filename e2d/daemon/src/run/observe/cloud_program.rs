@@ -53,14 +53,17 @@ pub(super) async fn run(
 ) {
     let mut own = None;
     let mut last_error = String::new();
+
     loop {
         let names = suspects.borrow_and_update().clone();
-        if own.is_some() && names.is_empty() {
+        let has_nothing_to_ask = own.is_some() && names.is_empty();
+        if has_nothing_to_ask {
             match suspects.changed().await {
                 Ok(()) => continue,
                 Err(_) => return,
             }
         }
+
         let event = match &own {
             None => name(&program).await.map(|name| Event::Machine(own.insert(name).clone())),
             Some(own) => terminated(&program, own, &names).await.map(Event::Terminated),
@@ -86,7 +89,10 @@ pub(super) async fn run(
                 }
             }
         }
-        if let Ok(Err(_)) = tokio::time::timeout(POLL_INTERVAL, suspects.changed()).await {
+
+        let changed = tokio::time::timeout(POLL_INTERVAL, suspects.changed()).await;
+        let has_reconciler_exited = matches!(changed, Ok(Err(_)));
+        if has_reconciler_exited {
             return;
         }
     }

@@ -99,18 +99,23 @@ pub(super) async fn run(
             return;
         }
     };
+
     let mut observer = Observer::new(client.clone(), context.data_dir.clone());
     let mut trimmed_at = context.now();
     let mut hash = BackgroundHash::default();
     let mut stall = Stall::default();
     let mut lockout = auth::Lockout::default();
+
     loop {
         // A change during this poll triggers the next one.
         activity.mark_unchanged();
         let child = executor.child();
         hash.follow(child.as_ref().map(|child| child.pid()));
         let now = context.now();
-        let (mut serves, mut locked, mut awaits_marker) = (false, false, false);
+
+        let mut serves = false;
+        let mut locked = false;
+        let mut awaits_marker = false;
         if let Some(child) = child {
             if now.since(trimmed_at) >= TRIM_INTERVAL {
                 trimmed_at = now;
@@ -118,34 +123,45 @@ pub(super) async fn run(
                     tracing::warn!(%error, reason = %Code::CleanupFailed, "failed to trim etcd's log file");
                 }
             }
+
             let seen = observer.poll(Some(&child), now, PollOptions { members: true, metrics: true }).await;
             let mut poll = to_poll(&seen);
             poll.free_bytes = durable::free_bytes(&context.data_dir).ok();
-            (serves, locked) = (poll.members.is_some(), poll.locked);
+            serves = poll.members.is_some();
+            locked = poll.locked;
+
             poll.auth = auth::state(&client, &seen).await;
-            lockout.update(&context, auth::rejection(&seen).filter(|_| locked), serves);
+            let rejection = if locked { auth::rejection(&seen) } else { None };
+            lockout.update(&context, rejection, serves);
+
             let metrics = seen.metrics.as_ref().and_then(|metrics| metrics.as_ref().ok());
             poll.stalled = stall.poll(child.pid(), &context.data_dir, now, serves, metrics);
+
             if child.gate() == Gate::Gated && serves {
                 let marker = client.marker().await.ok();
                 poll.marker = marker.map(|value| String::from_utf8_lossy(&value.unwrap_or_default()).into_owned());
                 awaits_marker = !poll.marker.as_ref().is_some_and(|marker| is_own_marker(marker, &child));
                 if !awaits_marker {
-                    poll.hash = hash.poll(&client, poll.status.as_ref().map(|status| status.revision)).await;
+                    let revision = poll.status.as_ref().map(|status| status.revision);
+                    poll.hash = hash.poll(&client, revision).await;
                 }
             }
+
             if events.send(Event::Etcd(Box::new(poll))).await.is_err() {
                 return;
             }
         } else if events.is_closed() {
             return;
         }
-        let interval = match ((serves && !awaits_marker) || locked, activity.borrow().0) {
+
+        let has_started = (serves && !awaits_marker) || locked;
+        let interval = match (has_started, activity.borrow().0) {
             (false, _) => STARTING_INTERVAL,
             (true, Activity::Joining) => JOINING_INTERVAL,
             (true, Activity::Active) => ACTIVE_INTERVAL,
             (true, Activity::Idle) => IDLE_INTERVAL,
         };
+
         // If the reconciler has exited, the event queue is closed too, and the next iteration returns.
         tokio::select! {
             Ok(()) = activity.changed() => {}
@@ -169,6 +185,7 @@ fn to_poll(seen: &Observation) -> EtcdPoll {
     let corrupt = alarms.as_ref().map(|alarms| alarms.iter().any(|alarm| alarm.kind == AlarmKind::Corrupt));
     let nospace_member = |alarm: &Alarm| (alarm.kind == AlarmKind::NoSpace).then_some(alarm.member);
     let nospace = alarms.as_ref().map(|alarms| alarms.iter().filter_map(nospace_member).collect());
+
     let status = status.map(|status| Status {
         leader: status.leader,
         term: status.term,
@@ -178,29 +195,30 @@ fn to_poll(seen: &Observation) -> EtcdPoll {
     });
     let is_rejected = auth::rejection(seen).is_some();
     let metrics = seen.metrics.as_ref().and_then(|metrics| metrics.as_ref().ok());
+    let learner_status = metrics.and_then(unpublished_learner_status);
+
     let members = seen.members.as_ref().and_then(|members| members.as_ref().ok());
+    let to_member = |member: &e2d_etcd::client::Member| Member {
+        id: member.id,
+        name: member.name.clone(),
+        peer_url: member.peer_urls.first().cloned().unwrap_or_default(),
+        more_urls: member.peer_urls.iter().skip(1).cloned().collect(),
+        learner: member.learner,
+    };
+
     EtcdPoll {
-        unpublished: status.is_none() && !is_rejected && metrics.and_then(unpublished_learner_status).is_some(),
-        status: status.or_else(|| metrics.and_then(unpublished_learner_status)),
+        unpublished: status.is_none() && !is_rejected && learner_status.is_some(),
+        status: status.or(learner_status),
         // A learner accepts no password, so its status comes from its metrics until it is promoted.
-        locked: is_rejected && metrics.and_then(unpublished_learner_status).is_none(),
+        locked: is_rejected && learner_status.is_none(),
         corrupt,
         nospace,
-        space: metrics.map(|of| DatabaseSize {
-            file_bytes: of.database_bytes,
-            used_bytes: of.used_bytes,
-            quota_bytes: of.quota_bytes,
+        space: metrics.map(|metrics| DatabaseSize {
+            file_bytes: metrics.database_bytes,
+            used_bytes: metrics.used_bytes,
+            quota_bytes: metrics.quota_bytes,
         }),
-        members: members.map(|members| {
-            let member = |member: &e2d_etcd::client::Member| Member {
-                id: member.id,
-                name: member.name.clone(),
-                peer_url: member.peer_urls.first().cloned().unwrap_or_default(),
-                more_urls: member.peer_urls.iter().skip(1).cloned().collect(),
-                learner: member.learner,
-            };
-            members.iter().map(member).collect()
-        }),
+        members: members.map(|members| members.iter().map(to_member).collect()),
         at: seen.at,
         listening_since: seen.listening_since,
         heard: seen.heard.clone(),

@@ -48,6 +48,7 @@ pub(in crate::run) async fn run(
     mut pace: watch::Receiver<(Duration, u64)>,
 ) {
     let Some(store) = context.store.clone() else { return };
+
     let reader = Reader::new(store, context.backup_keys.clone(), MAX_SNAPSHOTS);
     let restore_source = context.config.cluster.restore_from.as_ref();
     let poller = Arc::new(Mutex::new(Poller {
@@ -63,22 +64,29 @@ pub(in crate::run) async fn run(
     }));
 
     let is_metered = matches!(context.config.site.store, StoreUrl::Bucket(_));
-    let (mut previous, mut changed_at) = (None, Instant::now());
+    let mut previous_pace = None;
+    let mut changed_at = Instant::now();
     loop {
         // A request made after this point gets its own poll, because this one may miss the change.
         let (mut interval, request_seq) = *pace.borrow_and_update();
+        let has_pace_changed = previous_pace != Some((interval, request_seq));
+        previous_pace = Some((interval, request_seq));
+
         let mut ttl = Duration::ZERO;
-        if previous.replace((interval, request_seq)) != Some((interval, request_seq)) {
+        if has_pace_changed {
             changed_at = Instant::now();
         } else if is_metered {
             ttl = pace::listing_ttl(interval, changed_at.elapsed());
             interval = pace::poll_interval(interval, changed_at.elapsed());
         }
-        let (poller, keyring) = (poller.clone(), context.keyring());
+
+        let poller = poller.clone();
+        let keyring = context.keyring();
         let task = tokio::spawn(async move { poll_once(&mut *poller.lock().await, &keyring, ttl).await });
         if !report_poll(task, &events, |poll| Event::Store { request_seq, poll: Box::new(poll) }).await {
             return;
         }
+
         let _ = tokio::time::timeout(interval, pace.changed()).await;
     }
 }
@@ -146,6 +154,7 @@ impl Warnings {
     fn log(&mut self, store: &str, contents: &Contents) {
         let unread = contents.archives.iter().filter_map(|listed| listed.unread.as_ref());
         let unreadable: Vec<&String> = contents.unreadable.iter().map(|other| &other.reason).chain(unread).collect();
+
         if unreadable.len() > self.unreadable {
             let first = unreadable.first().map_or("", |reason| reason.as_str());
             tracing::warn!(
@@ -157,11 +166,12 @@ impl Warnings {
             );
         }
         self.unreadable = unreadable.len();
-        let (left_out, looked_at) = (contents.left_out, MAX_SNAPSHOTS);
+
+        let left_out = contents.left_out;
         if left_out > 0 && !self.has_too_many {
             tracing::warn!(
                 store,
-                looked_at,
+                looked_at = MAX_SNAPSHOTS,
                 left_out,
                 reason = %Code::TooManySnapshots,
                 "too many snapshots; ignoring the oldest until some are pruned"
@@ -176,6 +186,7 @@ impl Warnings {
 async fn poll_once(poller: &mut Poller, keyring: &Keyring, ttl: Duration) -> Result<StorePoll, StorePollError> {
     // Taken first, so that a failed poll leaves nothing to reuse.
     let cached = poller.listing.take();
+
     let object = lineage::read(&**poller.reader.store()).await.map_err(|error| classify_error(&error))?;
     let version = object.as_ref().map(|object| object.version.clone());
     let mut signed_with = OwnerKey::Newest;
@@ -193,6 +204,7 @@ async fn poll_once(poller: &mut Poller, keyring: &Keyring, ttl: Duration) -> Res
             Some((lineage, Version(object.version.0)))
         }
     };
+
     let stored = lineage.as_ref().map(|(lineage, _)| lineage);
     let lineage_id = stored.map(|lineage| lineage.lineage);
     if let Some(stored) = stored
@@ -201,7 +213,8 @@ async fn poll_once(poller: &mut Poller, keyring: &Keyring, ttl: Duration) -> Res
         origin::log(&**poller.reader.store(), stored, &source).await;
     }
 
-    let listing = match cached.filter(|cached| cached.version == version && cached.at.elapsed() < ttl) {
+    let reusable = cached.filter(|cached| cached.version == version && cached.at.elapsed() < ttl);
+    let listing = match reusable {
         Some(cached) => cached,
         None => list(poller, version, stored).await.map_err(|error| classify_error(&error))?,
     };
@@ -211,24 +224,27 @@ async fn poll_once(poller: &mut Poller, keyring: &Keyring, ttl: Duration) -> Res
         let store = poller.reader.store().describe();
         return Err(StorePollError::ForeignOwner(format!("{store} {IS_REPLICA}, which cannot be a primary store")));
     }
+
     // The backups of `--restore-from` rule out an empty bootstrap, even while their store is unreachable (S2).
     let elsewhere =
         if poller.has_restore_source && lineage.is_none() { OtherBackups::Old } else { OtherBackups::Nothing };
     poller.warnings.log(&poller.reader.store().describe(), contents);
+
     let seen = snapshots(contents);
-    let counts = |snapshot: &&SnapshotInfo| {
-        snapshot.verified && lineage.as_ref().is_some_and(|(lineage, _)| snapshot.is_usable_for(lineage))
-    };
-    let newest = seen.iter().filter(counts).max_by_key(|snapshot| (snapshot.epoch, snapshot.revision));
+    let is_usable =
+        |snapshot: &&SnapshotInfo| snapshot.verified && stored.is_some_and(|lineage| snapshot.is_usable_for(lineage));
+    let newest = seen.iter().filter(is_usable).max_by_key(|snapshot| (snapshot.epoch, snapshot.revision));
     let newest = newest.and_then(|newest| contents.find(newest.id));
     let verified_at = newest.map(|listed| listed.archive.manifest.created_at);
-    let restorable = restorable(contents, lineage.as_ref().map(|(lineage, _)| lineage));
+    let restorable = restorable(contents, stored);
+
     let drilled = last_drill(contents, lineage_id, Timestamp::now());
     let drill = drilled.as_ref().map(|RecordedDrill { epoch, drill, .. }| DrillInfo {
         epoch: *epoch,
         ago: drill_age(Timestamp::now(), drill.ended_at),
         passed: drill.failure_reason().is_none(),
     });
+
     let view = StoreView {
         lineage,
         drill,
@@ -243,6 +259,7 @@ async fn poll_once(poller: &mut Poller, keyring: &Keyring, ttl: Duration) -> Res
         },
         ..StoreView::default()
     };
+
     let omitted = u32::try_from(contents.left_out).unwrap_or(u32::MAX);
     Ok(StorePoll {
         view,

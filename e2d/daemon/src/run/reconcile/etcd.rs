@@ -61,33 +61,43 @@ impl Reconciler {
     pub(super) fn on_etcd_poll(&mut self, poll: EtcdPoll) {
         let at = poll.at;
         // Ignore a poll that started before the current etcd process did.
-        if !matches!(self.world.etcd.process, Process::Running { since, .. } if since <= at) {
+        let is_current = matches!(self.world.etcd.process, Process::Running { since, .. } if since <= at);
+        if !is_current {
             return;
         }
+
         let claim = self.world.state.place.map(|membership| membership.claim.to_string());
-        let withheld = poll.unpublished && republish::applies(&self.world);
+        let is_unpublished = poll.unpublished && republish::applies(&self.world);
+        let has_data = poll.status.is_some_and(|status| status.index > 0);
         let etcd = &mut self.world.etcd;
-        let has_data = withheld && poll.status.is_some_and(|status| status.index > 0);
-        etcd.unpublished = has_data.then(|| Seen { value: etcd.unpublished.map_or(at, |seen| seen.value), at });
-        if let Some(value) = poll.status.filter(|_| !withheld) {
+        etcd.unpublished = if is_unpublished && has_data {
+            let since = etcd.unpublished.map_or(at, |seen| seen.value);
+            Some(Seen { value: since, at })
+        } else {
+            None
+        };
+
+        if !is_unpublished && let Some(value) = poll.status {
             let before = etcd.status.replace(Seen { value, at });
-            if before.is_none_or(|before| before.value.revision != value.revision) {
+            let has_new_revision = before.is_none_or(|before| before.value.revision != value.revision);
+            if has_new_revision {
                 etcd.written_at = Some(at);
             }
         }
+
         etcd.locked = poll.locked;
         etcd.auth = poll.auth;
         etcd.stalled = poll.stalled;
         self.world.free_bytes = poll.free_bytes;
-        let alarm = poll.corrupt;
         etcd.listening_since = poll.listening_since;
         etcd.heard.extend(poll.heard);
         etcd.hash = poll.hash;
         etcd.marked = poll.marker.map(|marker| claim.is_some_and(|claim| marker.contains(&claim)));
+
         if let Some(members) = poll.members {
             self.world.observe_members(members, at);
         }
-        if let Some(alarm) = alarm {
+        if let Some(alarm) = poll.corrupt {
             self.on_corrupt_alarm(alarm, at);
         }
         if let Some(full) = poll.nospace {
@@ -96,9 +106,12 @@ impl Reconciler {
         if let Some(space) = poll.space {
             self.on_database_size(space, at);
         }
+
         self.record_auth();
         self.world.clear_failures_if_stable();
-        if !self.service.ready && self.world.serves() && self.world.runs() == Some(Gate::Open) {
+
+        let became_ready = !self.service.ready && self.world.serves() && self.world.runs() == Some(Gate::Open);
+        if became_ready {
             self.service.ready = true;
             tracing::info!("Server is ready!");
             if let Err(error) = sd_notify::notify(&[sd_notify::NotifyState::Ready]) {

@@ -114,12 +114,14 @@ impl Reconciler {
         if world.serves() {
             self.metrics.served_at = Some(world.now);
         }
+
         let crash_loop = if world.crashes.is_looping() {
             let next = match resync::obstacle(world) {
                 Some(_) if world.size() == 1 && !e2d_core::protocol::upgrade::is_unproven(world) => {
                     "there is no other member to resync from"
                 }
-                obstacle => obstacle.unwrap_or("the member is resynced at its next failure"),
+                Some(obstacle) => obstacle,
+                None => "the member is resynced at its next failure",
             };
             Some(format!("{}; {next}", world.crashes))
         } else {
@@ -129,11 +131,13 @@ impl Reconciler {
         };
         let crash_loop = crash_loop.map(|message| format!("{message}. See {}/etcd.log", self.context.state_dir));
         self.context.degraded.set(Code::EtcdCrashLoop, crash_loop);
+
         let damaged = report.lines.iter().filter_map(|line| match &line.verdict {
             Verdict::Wait(reason @ Reason::SnapshotDamaged { .. }) => Some(reason.to_string()),
             _ => None,
         });
         self.context.degraded.set(CoreCode::SnapshotDamaged, damaged);
+
         self.context.degraded.set(Code::PeerCertificateRejected, self.certificate_rejections());
     }
 
@@ -161,18 +165,19 @@ impl Reconciler {
         if self.metrics.numbers.wanted != self.world.size() {
             self.numbers_mut().wanted = self.world.size();
         }
+
         let context = &self.context;
         // `restore_unavailable` was determined at startup, and only for the default etcd binary.
         let can_restore = self.world.binaries.usable.contains(&context.binaries.last_checked().version.into());
-        let mut advice: Vec<String> = context
-            .config_drift()
-            .into_iter()
-            .chain(context.restore_unavailable.clone().filter(|_| !can_restore))
-            .collect();
+        let mut advice: Vec<String> = context.config_drift().into_iter().collect();
+        if !can_restore {
+            advice.extend(context.restore_unavailable.clone());
+        }
         advice.extend(context.degraded.messages(Code::LifecycleRuleDangerous));
         if self.world.lineage().is_none() {
             advice.extend(self.backups.replica_error.clone());
         }
+
         let daemon = live::Daemon {
             config: &context.config,
             etcd_version: context.binaries.last_checked().version.to_string(),

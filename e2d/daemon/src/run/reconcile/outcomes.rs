@@ -14,8 +14,11 @@ impl Reconciler {
         let kind = action.kind();
         let now = self.world.now;
         let decision = self.busy[track as usize].take().unwrap_or_default();
-        self.world.upkeep.archives &= track != Track::Backup;
-        let failed = match outcome {
+        if track == Track::Backup {
+            self.world.upkeep.archives = false;
+        }
+
+        let failure = match outcome {
             Outcome::Conflict(why) | Outcome::Failed(why) => Some(why.clone()),
             _ => None,
         };
@@ -23,13 +26,15 @@ impl Reconciler {
             self.world.on_restore_progress(None);
         }
         if kind == Kind::OpenGate {
-            self.world.on_gate_opened(failed.is_none());
+            self.world.on_gate_opened(failure.is_none());
         }
+
         // Even a failed attempt may have changed the disk.
         if matches!(action, Action::Restore { .. } | Action::Quarantine(_)) {
             self.world.data = None;
             self.inspect_disk();
         }
+
         match (action, outcome) {
             // Requests to etcd are expected to fail while it stops.
             (_, Outcome::Failed(why)) if self.world.stopping && track != Track::Node => {
@@ -66,18 +71,20 @@ impl Reconciler {
             }
             _ => {}
         }
+
         let is_routine = matches!(action, Action::Recall(_));
         let message = match outcome {
             Outcome::Conflict(message) | Outcome::Failed(message) | Outcome::Drilled { message, .. } => message.clone(),
             _ => "done".to_owned(),
         };
-        self.count_action(action, failed.is_none());
+        self.count_action(action, failure.is_none());
         let reason = match outcome {
             Outcome::Failed(_) => Some(kind.code().to_string()),
             Outcome::Drilled { passed: false, .. } => Some(Code::BackupUnrestorable.to_string()),
             _ => None,
         };
-        match failed {
+
+        match failure {
             Some(why) => self.world.on_action_failed(kind, why),
             None => self.world.on_action_succeeded(kind),
         }
@@ -85,13 +92,17 @@ impl Reconciler {
             self.record(&decision, action.to_string(), message, reason);
         }
         self.finish_request(track, kind, outcome);
+
         let store_writers =
             [Kind::WriteLineage, Kind::Archive, Kind::Conserve, Kind::ReadBack, Kind::Import, Kind::Drill];
         // A failed restore may have marked its snapshot as damaged.
-        if store_writers.contains(&kind) || (kind == Kind::Restore && matches!(outcome, Outcome::Failed(_))) {
+        let is_failed_restore = kind == Kind::Restore && matches!(outcome, Outcome::Failed(_));
+        if store_writers.contains(&kind) || is_failed_restore {
             self.store_polling.invalidate();
         }
-        if matches!(action, Action::AddLearner { .. } | Action::Promote { .. } | Action::Remove(_)) {
+
+        let changes_members = matches!(action, Action::AddLearner { .. } | Action::Promote { .. } | Action::Remove(_));
+        if changes_members {
             self.etcd_polling.member_changes += 1;
         }
     }

@@ -1,6 +1,6 @@
 //! Decides when etcd and the backup store are polled, and which actions need a fresh listing.
 
-use super::Reconciler;
+use super::{Reconciler, send_if_changed};
 use crate::run::observe::Activity;
 use crate::run::observe::pace::SETTLED_POLL_INTERVAL;
 use e2d_core::base::id::{BootId, NodeId, Nonce};
@@ -78,20 +78,25 @@ impl Reconciler {
     pub(super) fn pace_store_polling(&mut self, planned: Duration) {
         let world = &self.world;
         let peers: Vec<_> = world.peer_states().map(|(node, state)| (node, state.archives)).collect();
-        if (&peers, world.leads()) != (&self.store_polling.peers, self.store_polling.leads) {
-            (self.store_polling.peers, self.store_polling.leads) = (peers, world.leads());
+        let leads = world.leads();
+        let may_have_changed = peers != self.store_polling.peers || leads != self.store_polling.leads;
+        if may_have_changed {
+            self.store_polling.peers = peers;
+            self.store_polling.leads = leads;
             self.store_polling.requested += 1;
         }
-        let view = world.store_view();
-        let lacks_snapshot = view
-            .zip(world.state.place)
-            .is_some_and(|(view, membership)| view.verified_snapshots(&membership).next().is_none());
-        let is_current = world
+
+        let lacks_snapshot = match (world.store_view(), world.state.place) {
+            (Some(view), Some(membership)) => view.verified_snapshots(&membership).next().is_none(),
+            _ => false,
+        };
+        let is_lineage_current = world
             .stored_lineage()
             .is_some_and(|(stored, _)| Some(stored.nonce) == world.lineage().map(|known| known.nonce));
         let is_spare = world.state.phase == Phase::Empty
-            && is_current
+            && is_lineage_current
             && world.peer_states().any(|(_, state)| state.serves_clients());
+
         let interval = if lacks_snapshot && world.serves() {
             planned.min(AWAITING_SNAPSHOT_INTERVAL)
         } else if is_spare {
@@ -99,8 +104,7 @@ impl Reconciler {
         } else {
             planned
         };
-        let next = (interval, self.store_polling.requested);
-        self.observers.store.send_if_modified(|pace| std::mem::replace(pace, next) != next);
+        send_if_changed(&self.observers.store, (interval, self.store_polling.requested));
     }
 
     /// Sets etcd's polling rate. The cluster is active while the plan acts or waits, etcd is not serving, or peers

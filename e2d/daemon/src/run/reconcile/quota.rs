@@ -32,19 +32,22 @@ impl Reconciler {
     /// Records the database size, and updates the forecast.
     pub(super) fn on_database_size(&mut self, space: DatabaseSize, at: Moment) {
         self.world.etcd.space = Some(Seen { value: space, at });
+
         let claim = self.world.state.place.map(|membership| membership.claim);
         if self.forecast.claim != claim {
             self.forecast = Forecast { claim, ..Forecast::default() };
         }
+
         // The forecast changes at most once an hour.
         if !self.forecast.growth.record(at, space.used_bytes) {
             return;
         }
         let left = self.forecast.growth.time_left(space);
         self.numbers_mut().full_in = left;
+
         // Hysteresis keeps the warning from flapping.
-        let is_soon = left
-            .is_some_and(|left| left < if self.forecast.has_warned { WARNING_HORIZON * 2 } else { WARNING_HORIZON });
+        let horizon = if self.forecast.has_warned { WARNING_HORIZON * 2 } else { WARNING_HORIZON };
+        let is_soon = left.is_some_and(|left| left < horizon);
         if is_soon && !self.forecast.has_warned {
             let days = left.unwrap_or_default().as_secs() / DAY.as_secs();
             let DatabaseSize { used_bytes, quota_bytes, .. } = space;

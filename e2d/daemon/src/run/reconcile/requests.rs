@@ -136,13 +136,17 @@ impl Reconciler {
     /// Handles a request immediately, or queues it.
     pub(super) async fn on_request(&mut self, request: Request) {
         let leaving = self.world.stopping || self.service.reexec;
+
         match &request.order {
             Operation::UpgradeStatus => {
-                let _ = request.answer.send(Ok(Reply::Upgrade(operator::upgrade::overview(&self.world, None))));
+                let overview = operator::upgrade::overview(&self.world, None);
+                let _ = request.answer.send(Ok(Reply::Upgrade(overview)));
             }
             _ if leaving => self.reply(request, Err(RequestError::stopping())),
+
             Operation::Hold { reason, span } => {
-                let (reason, span) = (reason.clone(), *span);
+                let reason = reason.clone();
+                let span = *span;
                 let outcome = self.issue_hold(&reason, span).await;
                 if outcome.is_ok() {
                     tracing::info!(reason, seconds = span.as_secs(), "hold placed; automatic actions suspended");
@@ -165,6 +169,7 @@ impl Reconciler {
                 // Dry runs are not recorded in the decision log.
                 let _ = request.answer.send(answer.map_err(|refused| request_error(&refused)));
             }
+
             _ if self.requests.waiting.len() >= MAX_WAITING => {
                 let error = RequestError::Later(format!("{MAX_WAITING} requests are already queued; retry later"));
                 self.reply(request, Err(error.with_reason(Code::TooManyRequests)));
@@ -237,37 +242,39 @@ impl Reconciler {
 
     /// Returns whether a request still needs a poll of the store or, for a pause or recovery, a fresh quorum check.
     fn awaits_poll(&self, waiting: &PendingRequest) -> bool {
-        let World { now, store, trouble, etcd, policy, .. } = &self.world;
-        let pauses =
-            matches!(waiting.request.order, Operation::End { will: RequestKind::Pause, .. }) && self.world.serves();
-        if pauses
-            && etcd.read_at <= Some(waiting.poll_requested_at)
-            && now.since(waiting.poll_requested_at) < policy.observation_ttl
-        {
+        let World { now, store, trouble: store_error, etcd, policy, .. } = &self.world;
+        let operation = &waiting.request.order;
+        let waited = now.since(waiting.since);
+
+        let pauses = matches!(operation, Operation::End { will: RequestKind::Pause, .. }) && self.world.serves();
+        let awaits_read = etcd.read_at <= Some(waiting.poll_requested_at);
+        if pauses && awaits_read && now.since(waiting.poll_requested_at) < policy.observation_ttl {
             return true;
         }
+
         // Quorum is still reported for a while after its loss. Wait until a new read confirms it, or the reports expire.
-        let recovers = matches!(waiting.request.order, Operation::End { will: RequestKind::Recover, .. });
-        let is_reported = self.world.serves() || self.world.peer_states().any(|(_, state)| state.serves());
-        let may_expire = now.since(waiting.since) < policy.observation_ttl + GOSSIP_DELAY;
-        if recovers && is_reported && may_expire && etcd.read_at <= Some(waiting.since) {
+        let recovers = matches!(operation, Operation::End { will: RequestKind::Recover, .. });
+        let is_quorum_reported = self.world.serves() || self.world.peer_states().any(|(_, state)| state.serves());
+        let may_expire = waited < policy.observation_ttl + GOSSIP_DELAY;
+        let is_confirmed = etcd.read_at > Some(waiting.since);
+        if recovers && is_quorum_reported && may_expire && !is_confirmed {
             return true;
         }
-        if matches!(&waiting.request.order, Operation::End { lost, .. } if liveness::is_pending(&self.world, lost))
-            && now.since(waiting.since) < CHALLENGE_TIMEOUT
-        {
+
+        let awaits_challenge =
+            matches!(operation, Operation::End { lost, .. } if liveness::is_pending(&self.world, lost));
+        if awaits_challenge && waited < CHALLENGE_TIMEOUT {
             return true;
         }
-        if matches!(waiting.request.order, Operation::Resize { dry_run: false, .. })
-            && operator::resize::awaits_members(&self.world, waiting.since)
-        {
+
+        let resizes = matches!(operation, Operation::Resize { dry_run: false, .. });
+        if resizes && operator::resize::awaits_members(&self.world, waiting.since) {
             return true;
         }
-        let polls = store.iter().map(|seen| seen.at).chain(trouble.iter().map(|seen| seen.at));
-        needs_store(&waiting.request.order)
-            && policy.has_store
-            && now.since(waiting.since) < POLL_TIMEOUT
-            && polls.max().is_none_or(|at| at <= waiting.poll_requested_at)
+
+        let polls = store.iter().map(|seen| seen.at).chain(store_error.iter().map(|seen| seen.at));
+        let has_polled = polls.max().is_some_and(|at| at > waiting.poll_requested_at);
+        needs_store(operation) && policy.has_store && waited < POLL_TIMEOUT && !has_polled
     }
 
     /// Starts the next eligible request on each idle track.
@@ -288,10 +295,12 @@ impl Reconciler {
             self.reply(waiting.request, Err(RequestError::stopping()));
             return;
         }
+
         // The client has disconnected.
         if request.answer.is_closed() {
             return;
         }
+
         let mut answer = None;
         let validated = match &request.order {
             Operation::Resize { change, dry_run } => match resize::validate(&self.world, change, *dry_run, &request.by)
@@ -318,6 +327,11 @@ impl Reconciler {
             }
             _ => operator::check_snapshot(&self.world).map(|()| Action::Archive),
         };
+
+        let is_dry_run =
+            matches!(request.order, Operation::End { dry_run: true, .. } | Operation::Quarantine { dry_run: true });
+        let is_resume = matches!(request.order, Operation::End { will: RequestKind::Resume, .. });
+        let is_retry = waiting.poll_requested_at > *since;
         match validated {
             // The last poll is outdated, or a challenge has just started.
             Err(RequestRefusedError::NotLooked | RequestRefusedError::Unsafe(Reason::ChallengePending { .. }))
@@ -333,27 +347,21 @@ impl Reconciler {
                 self.enqueue(waiting.request, since);
             }
             // An earlier write landed although its response was lost.
-            Err(RequestRefusedError::Stands { epoch, state: LineageState::Live })
-                if matches!(request.order, Operation::End { will: RequestKind::Resume, .. })
-                    && waiting.poll_requested_at > *since =>
-            {
+            Err(RequestRefusedError::Stands { epoch, state: LineageState::Live }) if is_resume && is_retry => {
                 let seq = self.world.lineage().map_or(0, |lineage| lineage.seq);
                 let what = format!("epoch {epoch} is live");
                 self.reply(waiting.request, Ok(Reply::Ended { ordered: true, what, seq }));
             }
             Err(refused) => self.reply(waiting.request, Err(request_error(&refused))),
-            Ok(action)
-                if matches!(
-                    request.order,
-                    Operation::End { dry_run: true, .. } | Operation::Quarantine { dry_run: true }
-                ) =>
-            {
-                let _ = waiting.request.answer.send(Ok(answer.unwrap_or_else(|| success_reply(&action, false))));
+
+            Ok(action) if is_dry_run => {
+                let reply = answer.unwrap_or_else(|| success_reply(&action, false));
+                let _ = waiting.request.answer.send(Ok(reply));
             }
             Ok(action) => {
                 tracing::info!(act = %action, by = request.by, "starting requested action");
-                self.requests.current[track as usize] =
-                    Some((waiting, answer.unwrap_or_else(|| success_reply(&action, true))));
+                let reply = answer.unwrap_or_else(|| success_reply(&action, true));
+                self.requests.current[track as usize] = Some((waiting, reply));
                 self.begin(track, "operator", action);
             }
         }

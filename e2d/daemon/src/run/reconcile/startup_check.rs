@@ -22,14 +22,18 @@ impl Reconciler {
         if check.node != incoming.from.node {
             return;
         }
+
         let (reply, saved) = startup_check::answer_request(&self.world, &check);
         // A repeated check is already persisted, so it needs no write.
         if saved == self.world.recall {
             self.gossip.answer(&incoming, &reply).await;
             return;
         }
-        let (state_dir, content) = (self.context.state_dir.clone(), saved.clone());
+
+        let state_dir = self.context.state_dir.clone();
+        let content = saved.clone();
         let written = tokio::task::spawn_blocking(move || files::write_cluster_state(&state_dir, &content)).await;
+
         match written {
             Ok(Ok(())) => {
                 self.world.recall = saved;

@@ -22,16 +22,17 @@ impl Reconciler {
     /// Applies a poll of the store, unless another cluster owns its lineage object.
     pub(super) fn on_store_poll(&mut self, poll: Result<StorePoll, StorePollError>) {
         let known = self.world.lineage().map(|lineage| lineage.lineage);
-        let is_new = matches!(self.world.data, None | Some(DataDir::Empty | DataDir::Unseen(_)))
-            && self.world.state.phase == Phase::Empty;
+        let has_no_data = matches!(self.world.data, None | Some(DataDir::Empty | DataDir::Unseen(_)));
+        let is_new_node = has_no_data && self.world.state.phase == Phase::Empty;
         let is_trusted = |owner_key, lineage: &Lineage| match owner_key {
             OwnerKey::Newest | OwnerKey::Previous => true,
             // `--lineage` overrides the check: the CA key may have been lost with the machines.
-            _ if is_new && self.world.policy.follows == Some(lineage.lineage) => true,
+            _ if is_new_node && self.world.policy.follows == Some(lineage.lineage) => true,
             // Anyone can forge this MAC, so trust it only for the lineage that this node already knows.
             OwnerKey::Keyless => known == Some(lineage.lineage),
             OwnerKey::Unknown => false,
         };
+
         let trusted = poll.and_then(|mut poll| match &poll.view.lineage {
             Some((lineage, _)) if !is_trusted(poll.owner_key, lineage) => Err(foreign_owner_error(lineage)),
             _ => {
@@ -39,19 +40,22 @@ impl Reconciler {
                 Ok(poll)
             }
         });
+
         match trusted {
             Ok(StorePoll { truncated_lineage: Some(version), view, .. }) => self.on_truncated_lineage(version, &view),
             Ok(poll) => {
-                if (self.metrics.numbers.verified_at, self.metrics.numbers.left_out)
-                    != (poll.verified_at, poll.omitted_snapshots)
-                {
+                let has_changed = self.metrics.numbers.verified_at != poll.verified_at
+                    || self.metrics.numbers.left_out != poll.omitted_snapshots;
+                if has_changed {
                     let stats = self.numbers_mut();
-                    (stats.verified_at, stats.left_out) = (poll.verified_at, poll.omitted_snapshots);
+                    stats.verified_at = poll.verified_at;
+                    stats.left_out = poll.omitted_snapshots;
                 }
                 self.numbers_mut().restorable = poll.restorable;
                 if self.metrics.numbers.drilled != poll.drilled {
                     self.numbers_mut().drilled = poll.drilled;
                 }
+
                 if let Some(in_use) = &poll.replica_in_use {
                     self.on_replica_read(in_use);
                 }
@@ -105,6 +109,7 @@ impl Reconciler {
                 if !self.metrics.numbers.not_recorded.is_empty() {
                     self.numbers_mut().not_recorded.clear();
                 }
+
                 // Deltas cannot be restored without a base snapshot.
                 if deltas::are_restorable(&self.world) {
                     self.set_backed_up_revision(through);
@@ -116,10 +121,12 @@ impl Reconciler {
                 if self.metrics.numbers.changes.is_none() && deltas::are_restorable(&self.world) {
                     self.set_backed_up_revision(through);
                 }
-                let is_new = self.metrics.numbers.not_recorded.is_empty();
+
+                // A brief stall is not reported, and a long one is logged once.
+                let is_new_stall = self.metrics.numbers.not_recorded.is_empty();
                 match self.metrics.numbers.changes {
                     Some(DeltaCoverage { complete_at, .. }) if complete_at.elapsed() < LAG_WARNING => return,
-                    Some(DeltaCoverage { through, .. }) if is_new => {
+                    Some(DeltaCoverage { through, .. }) if is_new_stall => {
                         tracing::warn!(
                             %through,
                             error = why,

@@ -74,13 +74,17 @@ impl Reconciler {
     pub(super) async fn await_shutdown(&mut self, inbox: &mut mpsc::Receiver<Event>) -> LoopExit {
         let stopped_at = self.world.now;
         while !self.service.exiting {
-            if self.world.terminating.is_none() {
+            let is_termination_cancelled = self.world.terminating.is_none();
+            if is_termination_cancelled {
                 return LoopExit::Reexec;
             }
+
             self.world.now = self.context.now();
             self.ping_watchdog();
             self.publish(&Report { lines: vec![] });
-            if *self.observers.lifecycle.borrow() != Lifecycle::Drained {
+
+            let is_drained = *self.observers.lifecycle.borrow() == Lifecycle::Drained;
+            if !is_drained {
                 if self.flush().await {
                     self.flush_replica().await;
                     // Scaling to zero leaves only the backups, as a pause does, so check that no lifecycle rule deletes
@@ -96,14 +100,17 @@ impl Reconciler {
                     self.observers.lifecycle.send_replace(Lifecycle::Drained);
                 }
             }
-            let next = tokio::time::Instant::now() + IDLE_TICK;
+
+            let next_tick = tokio::time::Instant::now() + IDLE_TICK;
             while !self.service.exiting
-                && let Ok(event) = tokio::time::timeout_at(next, inbox.recv()).await
+                && let Ok(event) = tokio::time::timeout_at(next_tick, inbox.recv()).await
             {
                 self.on_event(event.unwrap_or(Event::Stop)).await;
             }
         }
-        if *self.observers.lifecycle.borrow() != Lifecycle::Drained {
+
+        let is_drained = *self.observers.lifecycle.borrow() == Lifecycle::Drained;
+        if !is_drained {
             let was_already_down =
                 matches!(self.world.etcd.process, Process::Exited { .. }) && !self.executor.has_tried_final_backup();
             if was_already_down {
@@ -111,6 +118,7 @@ impl Reconciler {
             }
             self.flush_replica().await;
         }
+
         LoopExit::Stopped
     }
 
