@@ -124,12 +124,15 @@ pub(crate) async fn drill(
     expected: Option<&ClusterHash>,
     dir: &DrillDir,
 ) -> Result<DrillResult, DrillError> {
-    let here = etcd.version.to_string();
-    if let Some(ClusterHash { version, .. }) = expected.filter(|expected| expected.version != here) {
-        return Err(DrillError::Version { cluster: version.clone(), here });
+    let local_version = etcd.version.to_string();
+    if let Some(expected) = expected
+        && expected.version != local_version
+    {
+        return Err(DrillError::Version { cluster: expected.version.clone(), here: local_version });
     }
+
     let path = &dir.path;
-    let restored = async {
+    let restore_and_start = async {
         let launch = standalone_launch(&path.join("data")).map_err(|error| DrillError::Directory {
             folder: path.clone(),
             source: io::Error::new(io::ErrorKind::InvalidInput, error),
@@ -137,11 +140,13 @@ pub(crate) async fn drill(
         let database = path.join("restore.db");
         let took = backup.restore(programs, &launch, &database, 0, &AtomicU64::new(0)).await;
         let took = took.map_err(|error| DrillError::Restore(error.into()))?;
+
         let began = Instant::now();
         let server = Scratch::start(etcd, path).await.map_err(DrillError::Start)?;
         Ok((server, DrillTimings { start_ms: milliseconds(began.elapsed()), ..took }))
     };
-    let (server, took) = match e2d_etcd::in_background(Box::pin(restored)).await {
+
+    let (server, took) = match e2d_etcd::in_background(Box::pin(restore_and_start)).await {
         Ok(restored) => restored,
         Err(error) if is_caused_by_backup(&error) => {
             let reason = chain(&error).chars().take(MAX_REASON_CHARS).collect();
@@ -149,11 +154,13 @@ pub(crate) async fn drill(
         }
         Err(error) => return Err(error),
     };
+
     let differs = match expected {
         Some(expected) => hash_differs(server.client(), &expected.hash, backup.revision).await?,
         None => false,
     };
     server.kill().await;
+
     Ok(if differs {
         let revision = backup.revision;
         DrillResult::Failed { reason: format!("the restored data differs from the cluster at revision {revision}") }

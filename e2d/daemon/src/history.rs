@@ -55,15 +55,21 @@ impl History {
         retention: &Rules,
         scratch: Utf8PathBuf,
     ) -> Result<Self, HistoryError> {
+        // Without a lineage object, all snapshots must belong to one lineage.
         let mut lineages = contents.archives.iter().map(|listed| listed.archive.manifest.lineage);
-        let only = lineages.next().filter(|first| lineages.all(|other| other == *first));
-        let lineage = object.map(|object| object.lineage).or(only);
+        let sole_lineage = lineages.next().filter(|first| lineages.all(|other| other == *first));
+        let lineage = object.map(|object| object.lineage).or(sole_lineage);
+
         let mut usable = lineage.map(|lineage| restorable_snapshots(contents, lineage, object)).unwrap_or_default();
         usable.sort_by_key(|listed| (listed.stream(), listed.revision(), listed.archive.manifest.raft_index));
-        let Some(lineage) = lineage.filter(|_| !usable.is_empty()) else {
-            let cause = contents.unreadable.last().map(|snapshot| snapshot.reason.clone());
-            return Err(HistoryError::NoSnapshot { store: store.describe(), cause });
+        let lineage = match lineage {
+            Some(lineage) if !usable.is_empty() => lineage,
+            _ => {
+                let cause = contents.unreadable.last().map(|snapshot| snapshot.reason.clone());
+                return Err(HistoryError::NoSnapshot { store: store.describe(), cause });
+            }
         };
+
         let past = object.iter().flat_map(|object| &object.history).map(|past| (past.epoch, past.source));
         let sources = past.chain(object.map(|object| (object.epoch, object.claim.source)));
         let unreadable = contents.unreadable.iter().filter(|other| other.lineage.is_none_or(|id| id == lineage));
@@ -75,6 +81,7 @@ impl History {
             retained_since: Timestamp::now().checked_sub(retention.keep_all_age()).unwrap_or(Timestamp::MIN),
             ..Inventory::default()
         };
+
         let snapshots = usable.iter().map(|listed| listed.archive.clone()).collect();
         Ok(Self { store, keys, lineage, scratch, snapshots, inventory, listed_after: END })
     }
@@ -108,9 +115,11 @@ impl History {
         if after >= until {
             return Ok(());
         }
+
         let mut streams = self.inventory.streams();
         let base = self.inventory.snapshots.iter().rfind(|snapshot| snapshot.revision <= after);
         streams.retain(|stream| base.is_none_or(|base| *stream >= base.stream));
+
         // Each stream's first page skips the snapshots whose deltas have expired.
         let first_pages = self.list(streams.into_iter().map(|stream| (stream, after, after)).collect()).await?;
         let mut ranges = Vec::new();
@@ -120,10 +129,12 @@ impl History {
             let snapshots = self.inventory.snapshots.iter().filter(|snapshot| snapshot.stream == stream);
             for to in snapshots.map(|snapshot| snapshot.revision.min(until)).chain([until]) {
                 if to > from {
-                    ranges.push((stream, std::mem::replace(&mut from, to), to));
+                    ranges.push((stream, from, to));
+                    from = to;
                 }
             }
         }
+
         self.list(ranges).await?;
         self.listed_after = after;
         Ok(())

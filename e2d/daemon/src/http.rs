@@ -141,19 +141,24 @@ fn respond(
     const METRICS: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
     const STALLED: &str = "DaemonStalled: the reconcile loop has not run recently";
     const NOT_READY: &str = "EtcdNotServing: etcd is closed to clients or fails linearizable reads; see `e2d status`";
-    let fresh = published.at.elapsed() <= MAX_AGE;
-    let verdict = |good: bool, why: &str| {
-        let status = if good { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
-        (status, TEXT, if good { "ok\n".to_owned() } else { format!("{why}\n") })
+
+    let is_fresh = published.at.elapsed() <= MAX_AGE;
+    let probe = |passes: bool, why: &str| {
+        if passes {
+            (StatusCode::OK, TEXT, "ok\n".to_owned())
+        } else {
+            (StatusCode::SERVICE_UNAVAILABLE, TEXT, format!("{why}\n"))
+        }
     };
-    let known = matches!(path, "/metrics" | ETCD_METRICS_PATH | "/healthz" | "/readyz");
-    let (status, kind, body) = match path {
-        _ if known && !is_read_only(method) => {
+
+    let is_known_path = matches!(path, "/metrics" | ETCD_METRICS_PATH | "/healthz" | "/readyz");
+    let (status, content_type, body) = match path {
+        _ if is_known_path && !is_read_only(method) => {
             (StatusCode::METHOD_NOT_ALLOWED, TEXT, "method not allowed; use GET or HEAD\n".to_owned())
         }
-        "/healthz" => verdict(fresh, STALLED),
-        "/readyz" if !fresh => verdict(false, STALLED),
-        "/readyz" => verdict(metrics::is_ready(published), NOT_READY),
+        "/healthz" => probe(is_fresh, STALLED),
+        "/readyz" if !is_fresh => probe(false, STALLED),
+        "/readyz" => probe(metrics::is_ready(published), NOT_READY),
         "/metrics" => (StatusCode::OK, METRICS, metrics::text(published, jiff::Timestamp::now())),
         _ => match etcd_metrics {
             Some(Ok(text)) => (StatusCode::OK, PROMETHEUS, text),
@@ -165,10 +170,11 @@ fn respond(
             ),
         },
     };
+
     let mut response = Response::new(Full::new(Bytes::from(body)));
     *response.status_mut() = status;
     let headers = response.headers_mut();
-    headers.insert(header::CONTENT_TYPE, header::HeaderValue::from_static(kind));
+    headers.insert(header::CONTENT_TYPE, header::HeaderValue::from_static(content_type));
     if status == StatusCode::METHOD_NOT_ALLOWED {
         headers.insert(header::ALLOW, header::HeaderValue::from_static("GET, HEAD"));
     }

@@ -105,12 +105,16 @@ fn load(
     for warning in identity.warnings() {
         tracing::warn!(what = %warning, reason = %Code::CertificateWarning, "certificate needs attention");
     }
+
     let usage = if flag == PEER { Usage::ServerAndClient } else { Usage::Server };
     if let Err(error) = identity.verify_own_certificate(usage, host, now) {
-        let (path, authority, why) = (pair.cert.clone(), keys.ca_cert.clone(), error.to_string());
-        if requires_san || !is_san_mismatch(&error) {
-            return Err(CertificateError::Refused { flag, path, authority, why });
+        let path = pair.cert.clone();
+        let why = error.to_string();
+        let is_fatal = requires_san || !is_san_mismatch(&error);
+        if is_fatal {
+            return Err(CertificateError::Refused { flag, path, authority: keys.ca_cert.clone(), why });
         }
+
         tracing::warn!(
             file = %path,
             why,
@@ -118,6 +122,7 @@ fn load(
             "certificate has no SAN for this node's IP address"
         );
     }
+
     Ok(identity)
 }
 

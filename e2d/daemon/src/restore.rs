@@ -78,13 +78,15 @@ impl Backup<'_> {
     ) -> Result<DrillTimings, RestoreBackupError> {
         let Self { store, keys, snapshot, revision, is_verified, packs } = *self;
         let stream = Stream { epoch: snapshot.manifest.epoch, cluster: snapshot.manifest.cluster_id };
+
         let began = Instant::now();
         remove(database).await?;
         match prefetched {
             Some(file) => file.publish(database)?,
             None => fetch_for_restore(&**store, keys, snapshot, database, read_bytes).await?,
         }
-        let restored = async {
+
+        let replay_and_restore = async {
             let file = File::options()
                 .read(true)
                 .write(true)
@@ -92,13 +94,17 @@ impl Backup<'_> {
                 .map_err(|source| FetchError::File { path: database.into(), source })?;
             delta::replay_into(store, keys, stream, (file, database), revision, packs, read_bytes).await?;
             let fetched = began.elapsed();
+
             let extract = if is_verified { extract } else { verify_and_extract };
             restore::restore_in_place(binaries, launch, database, bump, Skeleton { extract, merge }).await?;
             Ok::<_, RestoreBackupError>(fetched)
         };
-        let restored = restored.await;
+
+        // The downloaded database is removed even if the restore fails.
+        let restored = replay_and_restore.await;
         remove(database).await?;
         let fetched = restored?;
+
         let restore_ms = milliseconds(began.elapsed().saturating_sub(fetched));
         Ok(DrillTimings { fetch_ms: milliseconds(fetched), restore_ms, start_ms: 0 })
     }

@@ -101,7 +101,9 @@ pub(crate) async fn select(
     scratch: &Utf8Path,
 ) -> Result<Selected, RestoreFromError> {
     let source = store::open_secondary(&settings.access)?;
-    let (KeyedStore { store, keys }, url) = (&source, source.store.describe());
+    let KeyedStore { store, keys } = &source;
+    let url = store.describe();
+
     let object = lineage::read_original_or_copy(&**store).await?.filter(|object| !lineage::is_truncated(&object.bytes));
     let lineage = object.map(|object| Lineage::decode(&object.bytes)).transpose()?.map(|(lineage, _)| lineage);
     let contents = catalogue::read(store, keys).await?;
@@ -111,9 +113,12 @@ pub(crate) async fn select(
     };
 
     let usable = restorable_snapshots(&contents, criteria.lineage, lineage.as_ref());
-    if let Some(unreadable) = contents.unreadable.last().filter(|_| usable.is_empty()) {
+    if usable.is_empty()
+        && let Some(unreadable) = contents.unreadable.last()
+    {
         return Err(RestoreFromError::Unreadable(url, unreadable.reason.clone()));
     }
+
     let wanted = match settings.point {
         RestorePoint::Latest => latest(&source, &contents, lineage.as_ref(), &criteria).await?,
         RestorePoint::Revision(revision) => revision,
@@ -123,10 +128,12 @@ pub(crate) async fn select(
             Box::pin(history.point_at(Some(time))).await?.revision
         }
     };
+
     // Revisions increase across epochs, so the revision alone selects the snapshot.
     let earlier = usable.iter().filter(|listed| listed.revision() <= wanted);
     let listed = earlier.max_by_key(|listed| (listed.revision(), listed.archive.manifest.raft_index));
     let listed = (*listed.ok_or(RestoreFromError::NoSnapshot(url))?).clone();
+
     let names = delta::list_usable(&**store, keys, listed.stream(), listed.revision()).await?;
     let Chain { reaches, .. } = Chain::find(names.into_keys().collect(), listed.revision(), wanted);
     if reaches < wanted {
@@ -136,13 +143,18 @@ pub(crate) async fn select(
     let view = auth::inspect((&**store, keys), &contents, &listed.archive, scratch).await?;
     let view = AuthView { has_credentials: site.etcd_auth.is_configured(), ..view };
     let veto = view.veto(listed.archive.id, listed.stream().epoch);
-    if let Some(veto) = veto.filter(|veto| *veto != AuthVeto::Rollback || !settings.allows_auth_rollback) {
+    let is_allowed_rollback = veto == Some(AuthVeto::Rollback) && settings.allows_auth_rollback;
+    if let Some(veto) = veto
+        && !is_allowed_rollback
+    {
         return Err(RestoreFromError::Auth(veto));
     }
+
     let newest = usable.iter().map(|listed| contents.reachable_revision(listed)).max().unwrap_or(wanted);
     let later_epochs = criteria.epoch.0.saturating_sub(listed.stream().epoch.0);
     let undone = newest.0.saturating_sub(wanted.0).max(0).unsigned_abs();
     let extra_bump = Policy::default().bump.saturating_mul(later_epochs).saturating_add(undone);
+
     let has_outdated_users = auth::is_outdated(&view, &listed.archive);
     Ok(Selected { source, listed, revision: wanted, extra_bump, has_outdated_users })
 }
@@ -172,9 +184,8 @@ async fn latest(
     criteria: &SelectionCriteria,
 ) -> Result<Revision, RestoreFromError> {
     let url = source.store.describe();
-    if let Some(AfterPause::Restore(source)) =
-        lineage.and_then(|lineage| lineage.ending.as_ref()).map(|request| request.next)
-    {
+    let ending = lineage.and_then(|lineage| lineage.ending.as_ref());
+    if let Some(AfterPause::Restore(source)) = ending.map(|request| request.next) {
         return Ok(source.revision);
     }
 
@@ -207,30 +218,37 @@ impl Selected {
         (store, keys): (&dyn Store, &Keys),
         scratch: &Utf8Path,
     ) -> Result<StoredSnapshot, RestoreFromError> {
-        let (Self { source, listed, revision, .. }, extra_bump) = (self, self.extra_bump);
+        let Self { source, listed, revision, .. } = self;
         let mut file =
             Box::pin(snapshot::fetch_unnamed(&*source.store, &source.keys, &listed.archive, scratch)).await?;
-        let (target, progress) = ((file.try_clone()?, scratch), AtomicU64::new(0));
+
+        let target = (file.try_clone()?, scratch);
+        let progress = AtomicU64::new(0);
         let replay =
             delta::replay_into(&source.store, &source.keys, listed.stream(), target, *revision, Packs::Use, &progress);
         Box::pin(replay).await.map_err(|error| match error {
             ReplayError::Gap { reaches, wanted, .. } => RestoreFromError::Gap { reaches, wanted },
             error => error.into(),
         })?;
+
+        let extra_bump = self.extra_bump;
         let mut database = file.try_clone()?;
-        let inspect = move || {
+        let bump_and_inspect = move || {
             if extra_bump > 0 {
                 database = Database::open(database)?.bump_revision(extra_bump)?;
             }
             Database::open(database)?.facts()
         };
-        let facts = tokio::task::spawn_blocking(inspect).await.map_err(io::Error::from)??;
+        let facts = tokio::task::spawn_blocking(bump_and_inspect).await.map_err(io::Error::from)??;
         file.rewind()?;
-        let (lineage, nonce) = (LineageId(rand::random::<u128>().max(1)), Nonce(rand::random()));
+
+        let lineage = LineageId(rand::random::<u128>().max(1));
+        let nonce = Nonce(rand::random());
         let metadata = SnapshotMetadata::of_import(&facts, lineage, nonce, Timestamp::now());
         let mut file = tokio::fs::File::from_std(file);
         let snapshot =
             snapshot::write(store, keys, &metadata, SnapshotForm::Bare, Compression::default(), &mut file).await?;
+
         origin::record(store, lineage, &source.store.describe()).await;
         Ok(snapshot)
     }

@@ -53,24 +53,31 @@ impl KeysService {
         let access = access.filter(|access| access.passwords.len() <= MAX_PASSWORDS);
         let access =
             access.ok_or_else(|| invalid(format!("access: required, with at most {MAX_PASSWORDS} passwords")))?;
+
         let published = self.admin.picture.borrow().clone();
         // etcd's socket also works while its client port is closed, when a write could still be discarded.
-        let lineage = published.status.lineage.as_ref();
-        let Some(lineage) = lineage.filter(|lineage| lineage.state == "live" && published.status.etcd == "open") else {
-            return Err(with_reason(
-                Status::unavailable("this node's etcd is not open to clients"),
-                Code::KeyRequestFailed,
-            ));
+        let is_open = published.status.etcd == "open";
+        let lineage = match &published.status.lineage {
+            Some(lineage) if lineage.state == "live" && is_open => lineage,
+            _ => {
+                let message = "this node's etcd is not open to clients";
+                return Err(with_reason(Status::unavailable(message), Code::KeyRequestFailed));
+            }
         };
         if lineage.cluster != access.cluster {
             let message = "the cluster was restored since this command began; run the command again";
             return Err(with_reason(Status::failed_precondition(message), Code::KeyRequestFailed));
         }
-        let (digest, mut login) = (Digest::of(&access.encode_to_vec()), self.login.lock().await);
-        if let Some((.., client)) = login.as_ref().filter(|(of, at, _)| *of == digest && at.elapsed() < LOGIN_LIFETIME)
+
+        let digest = Digest::of(&access.encode_to_vec());
+        let mut login = self.login.lock().await;
+        if let Some((cached_digest, logged_in_at, client)) = login.as_ref()
+            && *cached_digest == digest
+            && logged_in_at.elapsed() < LOGIN_LIFETIME
         {
             return Ok(client.clone());
         }
+
         let client = Box::pin(self.log_in(access)).await.map_err(|error| to_status(&error))?.with_timeout(ETCD_TIMEOUT);
         *login = Some((digest, Instant::now(), client.clone()));
         Ok(client)
@@ -103,27 +110,30 @@ impl Keys for KeysService {
     async fn read(&self, call: Request<ReadKeysRequest>) -> Result<Response<ReadKeysReply>, Status> {
         let ReadKeysRequest { access, key, range_end, revision, limit } = call.into_inner();
         let client = self.connect(access).await?;
+
         let mut limit = limit.clamp(1, MAX_PAGE_KEYS);
         while limit > 0 {
             let options =
                 GetOptions::new().with_range(range_end.clone()).with_revision(revision).with_limit(limit.into());
-            if let Some(mut page) =
-                client.range(&key, options, MAX_MESSAGE_BYTES).await.map_err(|error| to_status(&error))?
-            {
-                let stored = |found: KeyValue| {
-                    let (mod_revision, lease) = (found.mod_revision(), found.lease());
+            let page = client.range(&key, options, MAX_MESSAGE_BYTES).await.map_err(|error| to_status(&error))?;
+            if let Some(mut page) = page {
+                let to_stored_key = |found: KeyValue| {
+                    let mod_revision = found.mod_revision();
+                    let lease = found.lease();
                     let (key, value) = found.into_key_value();
                     StoredKey { key, value, mod_revision, lease }
                 };
-                let (more, revision) = (page.more(), page.header().map_or(0, ResponseHeader::revision));
-                return Ok(Response::new(ReadKeysReply {
-                    keys: page.take_kvs().into_iter().map(stored).collect(),
-                    more,
-                    revision,
-                }));
+
+                let more = page.more();
+                let revision = page.header().map_or(0, ResponseHeader::revision);
+                let keys = page.take_kvs().into_iter().map(to_stored_key).collect();
+                return Ok(Response::new(ReadKeysReply { keys, more, revision }));
             }
+
+            // The page exceeds the message limit, so retry with fewer keys.
             limit = if limit == 1 { 0 } else { limit.div_ceil(8) };
         }
+
         Err(with_reason(Status::resource_exhausted("a value exceeds the limit of 16 MiB"), Code::KeyRequestFailed))
     }
 

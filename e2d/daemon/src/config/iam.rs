@@ -29,57 +29,70 @@ fn backups(config: &DraftConfig, partition: &str) -> Vec<Value> {
 /// Returns the statements for one store. Without a `mode` for its lifecycle rules, the store is only read.
 fn store(name: &str, access: &StoreAccess, mode: Option<RuleMode>, partition: &str) -> Vec<Value> {
     let mut statements = Vec::new();
+
     if let StoreUrl::Bucket(bucket) = &access.url {
         let arn = format!("arn:{partition}:s3:::{}", bucket.name());
         // No s3:prefix condition: S3 reports a missing object as 403 unless the caller may list the bucket.
-        let (mut on_objects, mut on_bucket) = (vec!["s3:GetObject"], vec!["s3:ListBucket"]);
+        let mut on_bucket = vec!["s3:ListBucket"];
+        let mut on_objects = vec!["s3:GetObject"];
         if mode.is_some() {
             on_objects.extend(["s3:PutObject", "s3:DeleteObject", "s3:AbortMultipartUpload"]);
             on_bucket.push("s3:GetLifecycleConfiguration");
         }
-        on_bucket.extend((mode == Some(RuleMode::Manage)).then_some("s3:PutLifecycleConfiguration"));
-        statements.push(allow(
-            &format!("{name}Objects"),
-            &on_objects,
-            &[format!("{arn}/{}*", literal(bucket.prefix()))],
-        ));
+        if mode == Some(RuleMode::Manage) {
+            on_bucket.push("s3:PutLifecycleConfiguration");
+        }
+
+        let objects_arn = format!("{arn}/{}*", literal(bucket.prefix()));
+        statements.push(allow(&format!("{name}Objects"), &on_objects, &[objects_arn]));
         statements.push(allow(&format!("{name}Bucket"), &on_bucket, &[arn]));
+
         if let Some(key) = access.sse.as_ref().and_then(e2d_aws::Sse::kms_key) {
             let sid = format!("{}ServerSideEncryption", name.trim_start_matches("Backup"));
             statements.push(kms(&sid, &["kms:GenerateDataKey", "kms:Decrypt"], key));
         }
     }
+
     for (index, key) in access.keys.kms.iter().enumerate() {
         let encrypts = index == 0 && mode.is_some() && access.keys.encrypts_with_kms();
         let actions: &[&str] = if encrypts { &["kms:Encrypt", "kms:Decrypt"] } else { &["kms:Decrypt"] };
         statements.push(kms(&format!("{name}Key{}", index + 1), actions, &key.to_string()));
     }
+
     statements
 }
 
 fn discovery(config: &DraftConfig, partition: &str, groups: &[String]) -> Vec<Value> {
     let Some(method) = config.cluster.discovery() else { return vec![] };
     let has_hooks = config.health.hooks != Hooks::None;
+    let uses_tags = matches!(method, Discovery::Tags(_));
+
     let actions = [
         ("ec2:DescribeInstances", true),
-        ("ec2:DescribeTags", matches!(method, Discovery::Tags(_))),
-        ("autoscaling:DescribeAutoScalingGroups", !matches!(method, Discovery::Tags(_))),
+        ("ec2:DescribeTags", uses_tags),
+        ("autoscaling:DescribeAutoScalingGroups", !uses_tags),
         ("autoscaling:DescribeAutoScalingInstances", has_hooks || *method == Discovery::OwnGroup),
         ("autoscaling:DescribeLifecycleHooks", has_hooks),
     ];
     let actions: Vec<&str> = actions.into_iter().filter_map(|(action, needed)| needed.then_some(action)).collect();
+
     // Describe actions have no resource-level permissions.
     let mut statements = vec![allow("Discovery", &actions, &["*".to_owned()])];
+
     if has_hooks {
         let names = match method {
             Discovery::Groups(names) if groups.is_empty() => names,
             _ => groups,
         };
-        let patterns = names.iter().map(|name| literal(name)).chain(names.is_empty().then(|| "*".to_owned()));
-        let arn = |name| format!("arn:{partition}:autoscaling:*:*:autoScalingGroup:*:autoScalingGroupName/{name}");
+        let arn =
+            |name: &str| format!("arn:{partition}:autoscaling:*:*:autoScalingGroup:*:autoScalingGroupName/{name}");
+        let resources =
+            if names.is_empty() { vec![arn("*")] } else { names.iter().map(|name| arn(&literal(name))).collect() };
+
         let actions = ["autoscaling:CompleteLifecycleAction", "autoscaling:RecordLifecycleActionHeartbeat"];
-        statements.push(allow("LifecycleHooks", &actions, &patterns.map(arn).collect::<Vec<_>>()));
+        statements.push(allow("LifecycleHooks", &actions, &resources));
     }
+
     statements
 }
 

@@ -112,18 +112,18 @@ impl Network {
         if !problems.is_empty() {
             return Err(problems);
         }
+
         let addresses = listeners.each_ref().map(|listener| listener.address);
-        let plain = keys.is_none() || insecure || addresses[4].ip().is_loopback();
-        Ok(Self {
-            host,
-            addresses,
-            metrics_transport: if plain { MetricsTransport::Plain } else { MetricsTransport::MutualTls },
-            security: match keys {
-                Some(keys) => Security::Keys(Box::new(keys)),
-                None if insecure => Security::Insecure,
-                None => Security::Loopback,
-            },
-        })
+        let [.., metrics_address] = addresses;
+        let is_plain = keys.is_none() || insecure || metrics_address.ip().is_loopback();
+        let metrics_transport = if is_plain { MetricsTransport::Plain } else { MetricsTransport::MutualTls };
+
+        let security = match keys {
+            Some(keys) => Security::Keys(Box::new(keys)),
+            None if insecure => Security::Insecure,
+            None => Security::Loopback,
+        };
+        Ok(Self { host, addresses, metrics_transport, security })
     }
 
     /// Returns the IP address that this node advertises to other nodes.

@@ -64,8 +64,10 @@ pub fn default_file() -> String {
 # fixed default. Flags and E2D_* environment variables override this file.
 "
     .to_owned();
+
     for section in Section::ALL.into_iter().filter(|section| *section != Section::Refused) {
         let _ = write!(file, "\n# ---- {} ----\n", section.title());
+
         for key in keys::all().filter(|key| key.section == section && in_file(key)) {
             let _ = write!(file, "\n# {}.\n", key.help);
             match key.default {
@@ -73,16 +75,14 @@ pub fn default_file() -> String {
                     let _ = writeln!(file, "#{}", key.file_line(text));
                 }
                 other => {
-                    let _ = writeln!(
-                        file,
-                        "# Default: {}. Example:\n#{}",
-                        other.display_text(),
-                        key.file_line(key.example)
-                    );
+                    let default = other.display_text();
+                    let example = key.file_line(key.example);
+                    let _ = writeln!(file, "# Default: {default}. Example:\n#{example}");
                 }
             }
         }
     }
+
     file
 }
 
@@ -108,14 +108,17 @@ fn entry(key: &Decl) -> String {
         let _ = write!(entry, " {}", key.detail);
     }
     entry.push_str("\n\n");
+
     let short = key.short.map(|short| format!("`-{short}`"));
     let value = if key.is_switch() { String::new() } else { format!(" {}", key.value_name) };
     let flags = short.into_iter().chain(key.flags().map(|flag| format!("`--{flag}{value}`")));
     let _ = writeln!(entry, "* flag: {}", flags.collect::<Vec<_>>().join(", "));
+
     let variables: Vec<_> = key.variables().map(|variable| format!("`{variable}`")).collect();
     if !variables.is_empty() {
         let _ = writeln!(entry, "* variable: {}", variables.join(", "));
     }
+
     match (key.effect, key.default) {
         (Support::Works, default) => {
             if in_file(key) {
@@ -134,6 +137,7 @@ fn entry(key: &Decl) -> String {
             let _ = writeln!(entry, "* no longer supported ({hint})");
         }
     }
+
     if let Some(default) = key.old_default {
         let _ = writeln!(entry, "* Go e2d default: {default}");
     }

@@ -76,17 +76,22 @@ fn draft(reader: &mut Reader<'_>) -> Read<DraftConfig> {
     let listen = SERVICES.map(|key| reader.one(key));
     let keys = reader.keys();
     let insecure = reader.one(&keys::INSECURE);
+
     let cluster = reader.cluster();
     let site = reader.site(cluster.as_ref().map_or(Size::One, Cluster::size));
     let label = reader.optional(&keys::NAME);
+
     let discovers = cluster.as_ref().is_ok_and(|cluster| cluster.discovery().is_some());
-    let health = reader.health(discovers && site.as_ref().is_ok_and(|site| site.store != StoreUrl::None));
+    let has_store = site.as_ref().is_ok_and(|site| site.store != StoreUrl::None);
+    let health = reader.health(discovers && has_store);
     let etcd = reader.etcd();
     let snapshots = reader.snapshots();
     let log = reader.log();
+
     let site = site?;
     let replica = reader.replica(&site);
     let restore_from = reader.restore_from(&site, replica.as_ref().ok().and_then(Option::as_ref));
+
     let [Ok(client), Ok(peer), Ok(gossip), Ok(admin), Ok(metrics)] = listen else {
         return Err(Reported);
     };
@@ -133,8 +138,10 @@ impl DraftConfig {
             (None, None) if !is_discovered => (IpAddr::V4(Ipv4Addr::LOCALHOST), Origin::Default),
             (None, _) => (default_route().map_err(ConfigError::NoHost)?, Origin::Default),
         };
+
         let listeners = std::array::from_fn(|i| {
-            let (service, (listen, origin)) = (&SERVICES[i].decl, &self.listen[i]);
+            let service = &SERVICES[i].decl;
+            let (listen, origin) = &self.listen[i];
             let ip_source = match listen.ip {
                 Some(_) => (service, origin.clone()),
                 None => (&keys::HOST.decl, host_origin.clone()),
@@ -143,6 +150,7 @@ impl DraftConfig {
         });
         let network = Network::new(host, &listeners, self.keys, self.insecure)
             .map_err(|problems| InvalidConfigError { problems })?;
+
         Ok(Config {
             site: self.site,
             label: self.label,

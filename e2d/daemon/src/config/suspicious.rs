@@ -18,6 +18,7 @@ pub(super) fn setting(key: &Decl, text: &str, origin: &Origin) -> Option<Warning
         }
         None => return None,
     };
+
     let caution = if is_store {
         "; that selects another backup store, so first copy any existing backups there"
     } else if key.name == keys::DATA_DIR.decl.name {
@@ -25,12 +26,10 @@ pub(super) fn setting(key: &Decl, text: &str, origin: &Origin) -> Option<Warning
     } else {
         ""
     };
+
+    let value = display_value(key, text);
     Some(Warning {
-        message: format!(
-            "{} = {} ({origin}) {problem}, which is used as part of the value",
-            key.name,
-            display_value(key, text)
-        ),
+        message: format!("{} = {value} ({origin}) {problem}, which is used as part of the value", key.name),
         hint: format!("{fix}{caution}"),
     })
 }

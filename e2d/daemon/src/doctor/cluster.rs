@@ -67,15 +67,21 @@ async fn stopped(checks: &mut Checks, config: &Config) {
     let Some(membership) = state.place else {
         return checks.ok(NAME, "e2d has not joined a cluster on this machine yet");
     };
+
     let is_running = camino::absolute_utf8(data_dir).is_ok_and(|path| matches!(child::user_of(&path), Ok(Some(_))));
     let voters: Vec<&StoredMember> = recall.last_members().iter().filter(|member| !member.learner).collect();
     let others = voters.iter().filter(|member| member.member != membership.member);
     let addresses = others.filter_map(|member| Some(member.peer_url.parse::<Url>().ok()?.authority().to_owned()));
     let probes: Vec<_> = addresses.map(|address| tokio::spawn(is_listening(address))).collect();
-    let (mut up, total) = (usize::from(is_running), voters.len().max(1));
+
+    let total = voters.len().max(1);
+    let mut up = usize::from(is_running);
     for probe in probes {
-        up += usize::from(matches!(probe.await, Ok(Some(true))));
+        if matches!(probe.await, Ok(Some(true))) {
+            up += 1;
+        }
     }
+
     let detail = format!("e2d is not running on this node, and etcd is running on {up} of {total} members");
     if quorum::reached(up, total) {
         checks.warn(NAME, detail, START);

@@ -15,6 +15,7 @@ const NO_HOOK: &str = "doctor-permission-probe";
 pub(super) async fn run(checks: &mut Checks, config: &Config) -> Vec<SocketAddr> {
     let Some(method) = config.cluster.discovery() else { return vec![] };
     let session = Session::new(&config.site.aws);
+
     let identity = session.identity().await;
     let detail = identity.as_ref().map(|Identity { instance_id, account_id, availability_zone, .. }| {
         format!("{instance_id} in {availability_zone}, account {account_id}")
@@ -26,6 +27,7 @@ pub(super) async fn run(checks: &mut Checks, config: &Config) -> Vec<SocketAddr>
     );
     let Ok(identity) = identity else { return vec![] };
     let Ok(client) = session.client().await else { return vec![] };
+
     let own = std::slice::from_ref(&identity.instance_id);
     let mut can_discover = true;
     // If this instance's zone is impaired, describing it fails whatever the permissions. Discovery of the other
@@ -35,6 +37,7 @@ pub(super) async fn run(checks: &mut Checks, config: &Config) -> Vec<SocketAddr>
     if !is_undecided {
         can_discover = permission(checks, "ec2:DescribeInstances", described.clone()).is_some();
     }
+
     if let Discovery::Tags(tags) = method {
         match client.tagged_ids(tags).await {
             Ok(_) => checks.ok("ec2:DescribeTags", "allowed"),
@@ -46,16 +49,19 @@ pub(super) async fn run(checks: &mut Checks, config: &Config) -> Vec<SocketAddr>
     } else {
         can_discover &= permission(checks, "autoscaling:DescribeAutoScalingGroups", client.groups(own).await).is_some();
     }
+
     let has_hooks = config.health.hooks != Hooks::None;
     if has_hooks || *method == Discovery::OwnGroup {
         let member = permission(checks, "autoscaling:DescribeAutoScalingInstances", session.membership().await);
-        if let Some(member) = member.flatten().filter(|_| has_hooks) {
+        if has_hooks && let Some(member) = member.flatten() {
             Box::pin(hooks(checks, client, &member, &config.health.hooks)).await;
         }
     }
+
     let addresses = if can_discover { Box::pin(discovery(checks, &session, method, config)).await } else { vec![] };
     if is_undecided {
-        permission(checks, "ec2:DescribeInstances", if addresses.is_empty() { described.map(drop) } else { Ok(()) });
+        let result = if addresses.is_empty() { described.map(drop) } else { Ok(()) };
+        permission(checks, "ec2:DescribeInstances", result);
     }
     addresses
 }
@@ -82,7 +88,9 @@ async fn discovery(checks: &mut Checks, session: &Session, method: &Discovery, c
             return vec![];
         }
     };
-    let (count, size) = (found.instances.len(), config.cluster.size().voters());
+
+    let count = found.instances.len();
+    let size = config.cluster.size().voters();
     let detail = format!("{count} running instances for a cluster of {size}");
     if !found.problems.is_empty() {
         checks.fail(
@@ -99,6 +107,7 @@ async fn discovery(checks: &mut Checks, session: &Session, method: &Discovery, c
     } else {
         checks.ok("discovery", detail);
     }
+
     found.addresses(config.network.gossip()).collect()
 }
 
@@ -109,8 +118,9 @@ async fn hooks(checks: &mut Checks, client: &Client, member: &GroupMembership, s
     };
     permission(checks, "autoscaling:CompleteLifecycleAction", probe(client.complete(member, NO_HOOK).await));
     permission(checks, "autoscaling:RecordLifecycleActionHeartbeat", probe(client.heartbeat(member, NO_HOOK).await));
-    let Some(hooks) = permission(checks, "autoscaling:DescribeLifecycleHooks", client.hooks(&member.group).await)
-    else {
+
+    let described = client.hooks(&member.group).await;
+    let Some(hooks) = permission(checks, "autoscaling:DescribeLifecycleHooks", described) else {
         return;
     };
     if let Hooks::Named(names) = selected {
@@ -122,11 +132,13 @@ async fn hooks(checks: &mut Checks, client: &Client, member: &GroupMembership, s
             );
         }
     }
+
     for (name, transition, risk) in [
         ("launch hook", Transition::Launch, "an instance refresh can lose quorum"),
         ("termination hook", Transition::Termination, "the last delta depends on a clean shutdown"),
     ] {
-        if let Some(hook) = hooks.iter().find(|hook| hook.transition == transition && selected.includes(&hook.name)) {
+        let hook = hooks.iter().find(|hook| hook.transition == transition && selected.includes(&hook.name));
+        if let Some(hook) = hook {
             checks.ok(name, &hook.name);
         } else {
             let fix = "add a hook whose name contains `e2d-launch` or `e2d-terminate`, or list an existing hook in \

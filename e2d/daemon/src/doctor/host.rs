@@ -69,24 +69,28 @@ pub(super) fn certificates(
     const NAME: &str = "certificates";
     const REISSUE: &str = "reissue that peer certificate from the cluster's CA with `e2d pki gencerts --hosts`, \
         listing every address that its node listens on or connects from";
-    peers.extend(
-        status.iter().flat_map(|reply| &reply.peers).filter_map(|peer| peer.address.parse::<SocketAddr>().ok()),
-    );
+
+    let gossip_peers = status.iter().flat_map(|reply| &reply.peers);
+    peers.extend(gossip_peers.filter_map(|peer| peer.address.parse::<SocketAddr>().ok()));
     let missing = loaded.missing_source_addresses(config, peers);
+
     let degraded = status.iter().flat_map(|reply| &reply.degraded);
     let rejected = degraded.filter(|condition| condition.reason == Code::PeerCertificateRejected.to_string());
     let errors: BTreeSet<&str> =
         rejected.map(|condition| &condition.message).chain(&missing).map(String::as_str).collect();
     if !errors.is_empty() {
         // Behind NAT, peers see another source address.
-        let works = errors.len() == missing.len() && status.is_some_and(|reply| reply.serves);
+        let only_lacks_addresses = errors.len() == missing.len();
+        let works = only_lacks_addresses && status.is_some_and(|reply| reply.serves);
         let detail = Vec::from_iter(errors).join("; ");
         return if works { checks.warn(NAME, detail, REISSUE) } else { checks.fail(NAME, detail, REISSUE) };
     }
+
     let expiries = loaded.expiries();
     if let Some(problem) = certificates::problems(&expiries, Timestamp::now()).first() {
         return checks.warn(NAME, &problem.message, &problem.next);
     }
+
     let expiry = expiries.into_iter().min_by_key(|certificate| certificate.not_after_seconds);
     checks.ok(NAME, format!("valid until {}", expiry.map(|first| first.not_after).unwrap_or_default()));
 }
@@ -144,12 +148,15 @@ pub(super) async fn peers(checks: &mut Checks, config: &Config, discovered: Vec<
         }
     }
     peers.remove(&network.gossip());
+
     let ports = |peer: SocketAddr| [peer.port(), network.peer().port(), network.client().port()];
-    let probes =
+    let spawn_probes =
         |peer: SocketAddr| ports(peer).map(|port| (port, tokio::spawn(is_listening(SocketAddr::new(peer.ip(), port)))));
-    let running: Vec<_> = peers.iter().map(|peer| (*peer, probes(*peer))).collect();
+    let running: Vec<_> = peers.iter().map(|peer| (*peer, spawn_probes(*peer))).collect();
+
     for (peer, probes) in running {
-        let (mut blocked, mut refused) = (Vec::new(), Vec::new());
+        let mut blocked = Vec::new();
+        let mut refused = Vec::new();
         for (port, probe) in probes {
             match probe.await {
                 Ok(Some(true)) => {}
@@ -157,7 +164,9 @@ pub(super) async fn peers(checks: &mut Checks, config: &Config, discovered: Vec<
                 _ => blocked.push(port),
             }
         }
-        let (name, all) = (format!("peer {}", peer.ip()), ports(peer));
+
+        let name = format!("peer {}", peer.ip());
+        let all = ports(peer);
         if !blocked.is_empty() {
             let fix = format!(
                 "allow TCP {all:?} and UDP {} between the nodes in the security group or firewall",
@@ -174,6 +183,7 @@ pub(super) async fn peers(checks: &mut Checks, config: &Config, discovered: Vec<
             );
         }
     }
+
     peers.into_iter().collect()
 }
 

@@ -18,6 +18,7 @@ const KEY_FIX: &str = "check --snapshot-key-file, --snapshot-passphrase-file and
 pub(super) async fn run(checks: &mut Checks, config: &Config) {
     let site = &config.site;
     let keys = backup_keys(checks, &site.store_access(), KEY_FIX).await;
+
     let is_readable = match &site.store {
         StoreUrl::None => {
             return checks.warn(NAME, "not configured, so backups are disabled", "set --snapshot-url");
@@ -28,14 +29,18 @@ pub(super) async fn run(checks: &mut Checks, config: &Config) {
         }
     };
     let (true, Some(keys), Ok(Some(store))) = (is_readable, keys, store::open(site)) else { return };
-    if lineage::read_copy(&*store).await.is_ok_and(|copy| copy.is_some()) {
+
+    let is_replica = lineage::read_copy(&*store).await.is_ok_and(|copy| copy.is_some());
+    if is_replica {
         let fix = "pass it as --restore-from, and set --snapshot-url to an empty store";
         return checks.fail(NAME, format!("{} is a backup replica", store.describe()), fix);
     }
+
     let contents = match catalogue::read(&store, &keys).await {
         Ok(contents) => contents,
         Err(error) => return checks.fail("snapshots", chain(&error), CONNECTIVITY_FIX),
     };
+
     if let Some(unreadable) = contents.unreadable.iter().rfind(|snapshot| !snapshot.has_lost_its_key()) {
         checks.fail("snapshots", format!("cannot open {}: {}", unreadable.name, unreadable.reason), KEY_FIX);
     } else if let Some(keyless) = contents.unreadable.last() {

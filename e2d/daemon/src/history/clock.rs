@@ -125,19 +125,24 @@ fn readings(backups: &[Backup], now: Timestamp) -> Vec<Reading> {
         backups.iter().map(|backup| Reading { estimate: backup.time, suspect_step: None }).collect();
     let next_time = |i: usize| backups.get(i + 1).map_or(now, |next| next.time);
     let gap_after = |i: usize| next_time(i).duration_since(backups[i].time);
+
     for (last, before) in backups.iter().enumerate() {
+        // How far the clock stepped back after this backup.
         let size = -gap_after(last);
         if size <= TOLERANCE {
             continue;
         }
         let step = ClockStep { before: *before, next: backups.get(last + 1).copied(), next_time: next_time(last) };
         let is_jump = |i: &usize| gap_after(*i) >= size - TOLERANCE;
+
         // The clock after the step is right if it leads to the current time without a jump.
         let is_in_future = before.time.duration_since(now) > TOLERANCE;
-        let later_jump = (last + 1..backups.len()).find(is_jump).filter(|_| !is_in_future);
+        let later_jump = if is_in_future { None } else { (last + 1..backups.len()).find(is_jump) };
         let start = (0..last).rev().find(is_jump).map_or(0, |jump| jump + 1);
+
         for i in start..=later_jump.unwrap_or(last) {
-            if size > DRIFT || (step.next_time..=before.time).contains(&backups[i].time) {
+            let is_in_repeated_range = (step.next_time..=before.time).contains(&backups[i].time);
+            if size > DRIFT || is_in_repeated_range {
                 let reading = &mut readings[i];
                 reading.suspect_step.get_or_insert(step);
                 if later_jump.is_none() {
@@ -146,6 +151,7 @@ fn readings(backups: &[Backup], now: Timestamp) -> Vec<Reading> {
             }
         }
     }
+
     readings
 }
 

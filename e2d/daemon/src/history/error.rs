@@ -54,10 +54,11 @@ impl From<ReplayError> for HistoryError {
 
 impl From<HistoryError> for Failure {
     fn from(error: HistoryError) -> Self {
-        let or_key = |cause: &Option<Box<DeltaError>>| match cause.as_deref() {
+        let key_hint = |cause: &Option<Box<DeltaError>>| match cause.as_deref() {
             Some(DeltaError::Key { .. }) => format!("{KEY_HINT}; otherwise "),
             _ => String::new(),
         };
+
         let hint = match &error {
             HistoryError::NoSnapshot { cause: Some(_), .. } => KEY_HINT.into(),
             HistoryError::NoSnapshot { .. } => "check --snapshot-url and `e2d snapshot list`".into(),
@@ -71,13 +72,14 @@ impl From<HistoryError> for Failure {
             }
             HistoryError::Clock { ambiguity, .. } => format!("{}; use --revision", ambiguity.candidates()),
             HistoryError::LogGap { until, source, .. } => {
-                format!("{}start after the gap, with `--revision {until}`", or_key(source))
+                format!("{}start after the gap, with `--revision {until}`", key_hint(source))
             }
             HistoryError::DeltasEnd { reached, source } => {
-                format!("{}the nearest earlier point is `--revision {reached}`", or_key(source))
+                format!("{}the nearest earlier point is `--revision {reached}`", key_hint(source))
             }
             _ => return read_failure(error),
         };
+
         Self::failed_with_hint(error, hint).reason(Code::HistoryUnavailable)
     }
 }

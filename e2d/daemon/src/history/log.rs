@@ -64,10 +64,14 @@ impl History {
         emit: impl FnMut(Timestamp, Event),
     ) -> Result<Revision, HistoryError> {
         self.list_after(Revision(after.0 - 1)).await?;
-        let (mut reader, mut source) = (Reader { range, detail, done: after, emit }, None);
+
+        let mut reader = Reader { range, detail, done: after, emit };
+        let mut source = None;
         loop {
             let steps = self.inventory.steps(reader.done);
-            if let Some(gap) = steps.iter().rfind(|step| step.origin == Origin::Gap && detail != Detail::Overview) {
+            if detail != Detail::Overview
+                && let Some(gap) = steps.iter().rfind(|step| step.origin == Origin::Gap)
+            {
                 return Err(HistoryError::LogGap { after: gap.after, until: gap.until, source });
             }
             let Some(end) = steps.last().map(|step| step.until) else {
@@ -75,27 +79,29 @@ impl History {
                 self.check_revision(reader.done).await?;
                 return self.inventory.latest().map(|_| reader.done);
             };
+
             let error = match reader.read(self, steps).await {
-                Err(HistoryError::Delta(error)) => error,
                 Ok(()) if detail == Detail::Overview => return Ok(end),
-                result => return result.and_then(|()| self.inventory.latest()).map(|_| end),
+                Ok(()) => return self.inventory.latest().map(|_| end),
+                Err(HistoryError::Delta(error)) => error,
+                Err(error) => return Err(error),
             };
+
             // Another writer's deltas or a snapshot may have the same changes.
             let known = self.inventory.deltas.len();
             self.inventory.deltas.retain(|name, _| !error.rules_out(name));
             if self.inventory.deltas.len() == known {
                 return Err(HistoryError::Delta(error));
             }
+
             let remaining = self.inventory.steps(reader.done);
-            if remaining.first().is_none_or(|step| matches!(step.origin, Origin::Restore { .. }))
-                || remaining.last().is_none_or(|step| step.until < end)
-            {
-                let until = remaining
-                    .first()
-                    .filter(|step| matches!(step.origin, Origin::Restore { .. }))
-                    .map_or(end, |step| step.until);
+            let leading_restore = remaining.first().filter(|step| matches!(step.origin, Origin::Restore { .. }));
+            let ends_early = remaining.last().is_none_or(|step| step.until < end);
+            if leading_restore.is_some() || ends_early {
+                let until = leading_restore.map_or(end, |step| step.until);
                 return Err(HistoryError::LogGap { after: reader.done, until, source: Some(error) });
             }
+
             source = Some(error);
         }
     }
@@ -124,16 +130,23 @@ impl<F: FnMut(Timestamp, Event)> Reader<'_, F> {
 
     async fn read_deltas(&mut self, history: &History, deltas: &[(DeltaName, u64)]) -> Result<(), HistoryError> {
         let failed = |error: DeltaError| HistoryError::Delta(error.into());
+
         let mut summaries = SummaryReader::new(&history.store, &history.keys, deltas).await;
-        let (mut reached, mut digest, mut relevant) = (self.done, None, Vec::new());
+        let mut reached = self.done;
+        let mut digest = None;
+        let mut relevant = Vec::new();
         let outcome = loop {
             let (name, summary) = match summaries.next().await {
                 Ok(Some(next)) => next,
-                end => break end.map(drop),
+                Ok(None) => break Ok(()),
+                Err(error) => break Err(error),
             };
-            if name.follows == reached && digest.is_some_and(|digest| digest != summary.previous_digest) {
+            let has_diverged =
+                name.follows == reached && digest.is_some_and(|digest| digest != summary.previous_digest);
+            if has_diverged {
                 break Err(DeltaError::Parted { segment: name, at: reached });
             }
+
             let range = self.range;
             let mut changes =
                 summary.changes.into_iter().filter(|change| change.revision > reached.0 && range.contains(&change.key));
@@ -142,8 +155,11 @@ impl<F: FnMut(Timestamp, Event)> Reader<'_, F> {
             } else if changes.next().is_some() {
                 relevant.push((name, history.inventory.deltas[&name]));
             }
-            (reached, digest) = (name.last, Some(summary.last_digest));
+
+            reached = name.last;
+            digest = Some(summary.last_digest);
         };
+
         // Only the deltas that change a selected key are downloaded for their values.
         let mut deltas = DeltaReader::new(&history.store, &history.keys, &relevant, Packs::Use).await;
         for (name, _) in relevant {
@@ -152,6 +168,7 @@ impl<F: FnMut(Timestamp, Event)> Reader<'_, F> {
             delta.records.iter().try_for_each(|record| self.emit_record(name.timestamp(), record))?;
             self.done = name.last;
         }
+
         self.done = reached;
         outcome.map_err(failed)
     }

@@ -102,25 +102,28 @@ fn node(samples: &mut Samples, published: &PublishedState) {
     let versions = vec![("version", status.version.clone()), ("etcd_version", status.etcd_version.clone())];
     samples.labelled("e2d_build_info", versions, 1u64);
     samples.put("process_start_time_seconds", published.numbers.started.as_second());
+
     samples.put("e2d_ready", u64::from(is_ready(published)));
     samples.states("e2d_etcd_state", "state", &["stopped", "gated", "open"], &status.etcd);
     samples.states("e2d_role", "role", &["none", "learner", "follower", "leader"], &status.role);
     let phases = ["empty", "founding", "joining", "member", "sealed", "abandoned"];
     samples.states("e2d_phase", "phase", &phases, &status.phase);
     samples.put("e2d_etcd_exits_total", published.numbers.etcd_exits);
+
     if status.role != "none" {
         samples.put("e2d_raft_term", status.term);
         samples.put("e2d_raft_index", status.index);
         samples.put("e2d_revision", status.revision);
     }
+
     if let Some(database) = &status.database {
         samples.put("e2d_database_bytes", database.bytes);
         samples.put("e2d_database_used_bytes", database.used_bytes);
         samples.put("e2d_database_quota_bytes", database.quota_bytes);
         samples.put_optional("e2d_database_full_seconds", database.full_in_seconds);
     }
-    samples
-        .put_optional("e2d_defragmentation_seconds", published.numbers.defragmentation.map(|took| took.as_secs_f64()));
+    let defragmentation = published.numbers.defragmentation;
+    samples.put_optional("e2d_defragmentation_seconds", defragmentation.map(|took| took.as_secs_f64()));
 }
 
 fn cluster(samples: &mut Samples, published: &PublishedState) {
@@ -131,27 +134,31 @@ fn cluster(samples: &mut Samples, published: &PublishedState) {
     samples.put_optional("e2d_epoch", status.lineage.as_ref().map(|lineage| lineage.epoch));
     samples.put_optional("e2d_paused", status.lineage.as_ref().map(|_| u64::from(status.pause.is_some())));
     samples.put("e2d_members_wanted", published.numbers.wanted);
-    let of_kind = |started: bool, learner: bool| {
-        let is = |member: &&crate::proto::Member| member.started == started && (!started || member.learner == learner);
-        status.members.iter().filter(is).count()
-    };
+
     // A member list that comes from disk rather than from etcd may be outdated, so it is not reported.
-    let known = !status.members.iter().any(|member| member.remembered);
-    let kinds = [("voter", of_kind(true, false)), ("learner", of_kind(true, true)), ("new", of_kind(false, true))];
-    for (kind, count) in kinds.into_iter().filter(|_| known) {
-        samples.labelled("e2d_members", vec![("kind", kind.to_owned())], count);
+    let is_list_current = !status.members.iter().any(|member| member.remembered);
+    if is_list_current {
+        let voters = status.members.iter().filter(|member| member.started && !member.learner).count();
+        let learners = status.members.iter().filter(|member| member.started && member.learner).count();
+        let unstarted = status.members.iter().filter(|member| !member.started).count();
+        for (kind, count) in [("voter", voters), ("learner", learners), ("new", unstarted)] {
+            samples.labelled("e2d_members", vec![("kind", kind.to_owned())], count);
+        }
     }
-    if known && status.role == "leader" {
+    if is_list_current && status.role == "leader" {
         samples.put("e2d_members_present", status.members.iter().filter(|member| member.present == Some(true)).count());
         samples.put("e2d_members_in_doubt", status.members.iter().filter(|member| member.in_doubt).count());
     }
+
     for (result, count) in [("equal", published.numbers.sums_equal), ("different", published.numbers.sums_different)] {
         samples.labelled("e2d_sums_total", vec![("result", result.to_owned())], count);
     }
+
     let alive = status.peers.iter().filter(|peer| peer.alive).count();
     for (state, count) in [("alive", alive), ("dead", status.peers.len() - alive)] {
         samples.labelled("e2d_peers", vec![("state", state.to_owned())], count);
     }
+
     samples.put_optional("e2d_detection_seconds", published.numbers.detection.map(|span| span.as_secs_f64()));
     samples.put_optional("e2d_replacement_seconds", published.numbers.replacement.map(|span| span.as_secs_f64()));
     samples.put("e2d_hold_seconds", status.hold.as_ref().map_or(0, |hold| hold.seconds));
@@ -176,14 +183,18 @@ fn plan(samples: &mut Samples, published: &PublishedState) {
 fn backups(samples: &mut Samples, published: &PublishedState, now: Timestamp) {
     samples.put("e2d_store_errors_total", published.numbers.store_errors);
     let Some(store) = &published.status.store else { return };
+
     if let Some(replica) = &store.replica {
         samples.put_optional("e2d_replica_lag_seconds", replica.lag_seconds);
         samples.put_optional("e2d_replica_revision", Some(replica.revision).filter(|revision| *revision > 0));
     }
+
     samples.put("e2d_store_usable", u64::from(store.trouble.is_empty()));
-    for (verified, count) in [("yes", store.verified), ("no", store.archives.saturating_sub(store.verified))] {
+    let unverified = store.archives.saturating_sub(store.verified);
+    for (verified, count) in [("yes", store.verified), ("no", unverified)] {
         samples.labelled("e2d_backup_archives", vec![("verified", verified.to_owned())], u64::from(count));
     }
+
     if store.verified == 0 {
         return;
     }
@@ -195,12 +206,15 @@ fn backups(samples: &mut Samples, published: &PublishedState, now: Timestamp) {
         samples.put("e2d_backup_lag_revisions", lag.revisions);
         samples.put_optional("e2d_backup_lag_seconds", lag.seconds);
     }
+
     let Some(drill) = &store.drill else { return };
     samples.put("e2d_drill_age_seconds", drill.age_seconds);
     samples.put("e2d_drill_passed", u64::from(drill.fault.is_empty()));
     let steps = [("fetch", drill.fetch_seconds), ("restore", drill.restore_seconds), ("start", drill.start_seconds)];
-    for (step, seconds) in steps.into_iter().filter_map(|(step, seconds)| Some((step, seconds?))) {
-        samples.labelled("e2d_drill_seconds", vec![("step", step.to_owned())], seconds);
+    for (step, seconds) in steps {
+        if let Some(seconds) = seconds {
+            samples.labelled("e2d_drill_seconds", vec![("step", step.to_owned())], seconds);
+        }
     }
 }
 

@@ -26,16 +26,19 @@ pub(super) async fn send(session: &GossipSession, peer: &Peer, call: Call) -> Re
     if peer.accepts_relay == Some(false) {
         return Err(too_old());
     }
-    let Some((process, gossip)) = session.get().and_then(|gossip| Some((running_process(&gossip, peer)?, gossip)))
-    else {
+
+    let route = session.get().and_then(|gossip| Some((running_process(&gossip, peer)?, gossip)));
+    let Some((process, gossip)) = route else {
         return Err(with_reason(Status::unavailable(format!("e2d on {name} is unreachable")), Code::PeerUnreachable));
     };
     let lost = |error: &dyn std::fmt::Display| {
         let message = format!("no reply from e2d on {name}, which may have run the request: {error}");
         with_reason(Status::unavailable(message), Code::PeerUnreachable)
     };
+
     let mut query = Query { id: rand::random(), boot: process.boot.0, call: Some(call), offset: 0 };
-    let (mut body, mut pause) = (Vec::new(), MIN_POLL_INTERVAL);
+    let mut body = Vec::new();
+    let mut pause = MIN_POLL_INTERVAL;
     while body.len() <= MAX_REPLY_BYTES {
         let (_, part) =
             gossip.ask(process.addr, query.to_bytes(), QUERY_TIMEOUT).await.map_err(|error| lost(&error))?;
@@ -43,16 +46,21 @@ pub(super) async fn send(session: &GossipSession, peer: &Peer, call: Call) -> Re
         if let Some(status) = part.error() {
             return Err(if status.code() == tonic::Code::Unimplemented { too_old() } else { status });
         }
+
         body.extend_from_slice(&part.body);
         if part.is_last {
             return Ok(body.into());
         }
-        (query.call, query.offset) = (None, body.len() as u64);
+
+        // Only the first query carries the call. Later ones poll for the rest of the reply.
+        query.call = None;
+        query.offset = body.len() as u64;
         if part.body.is_empty() {
             tokio::time::sleep(pause).await;
             pause = MAX_POLL_INTERVAL.min(pause * 2);
         }
     }
+
     Err(lost(&"the reply is too large"))
 }
 

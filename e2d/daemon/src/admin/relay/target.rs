@@ -42,27 +42,30 @@ impl Target {
 
     /// Returns the peer to relay to, or `None` if the target is this node.
     pub(super) fn resolve<'a>(&self, status: &'a StatusReply) -> Result<Option<&'a Peer>, Status> {
+        let is_leader_named = status.members.iter().any(|member| member.id == status.leader && !member.name.is_empty());
         let wanted = match self {
             Self::Node(name) => name,
             Self::Leader if status.role == "leader" => return Ok(None),
-            Self::Leader
-                if status.members.iter().any(|member| member.id == status.leader && !member.name.is_empty()) =>
-            {
-                &status.leader
-            }
+            Self::Leader if is_leader_named => &status.leader,
             // Spares have no member names, nor has any node right after a membership change. If gossip shows no leader
             // either, the local handler explains why.
             Self::Leader => {
                 return Ok(status.peers.iter().filter(|peer| peer.alive && peer.leads).max_by_key(|peer| peer.term));
             }
         };
+
         let member = status.members.iter().find(|member| member.id == *wanted);
-        let wanted = member.map(|member| &member.name).filter(|name| !name.is_empty()).unwrap_or(wanted);
+        let wanted = match member {
+            Some(member) if !member.name.is_empty() => &member.name,
+            _ => wanted,
+        };
+
         // A member name is a label, a dash and the node ID.
         let is_wanted = |node: &str| !node.is_empty() && wanted.rsplit('-').next() == Some(node);
         if is_wanted(&status.node) {
             return Ok(None);
         }
+
         let is_member = member.is_some() || status.members.iter().any(|member| member.name.ends_with(wanted.as_str()));
         match status.peers.iter().find(|peer| is_wanted(&peer.node)) {
             Some(peer) if peer.alive => Ok(Some(peer)),

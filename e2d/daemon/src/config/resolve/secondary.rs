@@ -97,30 +97,41 @@ impl Reader<'_> {
     }
 
     fn store_access(&mut self, of: &'static StoreKeys, site: &Site) -> Read<Option<StoreAccess>> {
-        let (files, passphrases, kms) = (self.many(of.files), self.many(of.passphrases), self.many(of.kms));
-        let (url, profile) = (self.optional(of.url), self.optional(of.profile));
-        let (files, passphrases, kms) = (values(files?), values(passphrases?), values(kms?));
+        // Read every key before returning on an error, so that all errors are reported.
+        let files = self.many(of.files);
+        let passphrases = self.many(of.passphrases);
+        let kms = self.many(of.kms);
+        let url = self.optional(of.url);
+        let profile = self.optional(of.profile);
+
+        let files = values(files?);
+        let passphrases = values(passphrases?);
+        let kms = values(kms?);
         let profile = profile?.map(|(name, _)| name);
+
         let url = match url? {
             Some((StoreUrl::None, _)) => return Ok(None),
             Some((url, _)) => url,
             None => {
-                let (reason, own) =
-                    (format!("--{} is not set", of.url.decl.name), [&of.files.decl, &of.passphrases.decl]);
-                for key in own.into_iter().chain([&of.kms.decl, &of.profile.decl]).chain(of.dependents) {
+                let reason = format!("--{} is not set", of.url.decl.name);
+                let access_keys = [&of.files.decl, &of.passphrases.decl, &of.kms.decl, &of.profile.decl];
+                for key in access_keys.into_iter().chain(of.dependents) {
                     self.reject(key, &reason, "set that URL, or remove this setting")?;
                 }
                 return Ok(None);
             }
         };
+
         if site.store == StoreUrl::None {
             self.reject(&of.url.decl, "this cluster has no backup store of its own", "set --snapshot-url")?;
         }
         // A profile may select another S3 server, with a bucket of the same name.
-        if site.store == url && profile.is_none() {
+        let is_primary_store = site.store == url && profile.is_none();
+        if is_primary_store {
             let hint = "use a different bucket, prefix or directory than --snapshot-url";
             self.reject(&of.url.decl, "it is the primary backup store itself", hint)?;
         }
+
         let encrypts = files.len() + passphrases.len() + kms.len() > 0;
         let aws = if profile.is_some() { AwsOptions::default() } else { site.aws.clone() };
         let keys = BackupKeys { files, passphrases, kms, by: None, encrypts };

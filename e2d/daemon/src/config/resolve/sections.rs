@@ -30,23 +30,28 @@ impl Reader<'_> {
         let store = self.optional(&keys::SNAPSHOT_URL);
         let etcd_bin_dir = self.path(&keys::ETCD_BIN_DIR);
         let etcd_versions_dir = self.one(&keys::ETCD_VERSIONS_DIR);
-        let (aws, archive_keys, ca_key) = (self.aws(), self.backup_keys(), self.path(&keys::CA_KEY));
-        let (keep, max_age) = (self.one(&keys::SNAPSHOT_KEEP), self.one(&keys::SNAPSHOT_RETENTION_TIME));
+        let aws = self.aws();
+        let backup_keys = self.backup_keys();
+        let ca_key = self.path(&keys::CA_KEY);
+        let keep = self.one(&keys::SNAPSHOT_KEEP);
+        let max_age = self.one(&keys::SNAPSHOT_RETENTION_TIME);
         let sse = self.optional(&keys::SNAPSHOT_SSE);
         let etcd_auth = self.etcd_auth();
+
         let (data_dir, _) = data_dir?;
         let store = match (store?, size) {
             (Some((store, _)), _) => store,
             (None, Size::One) => StoreUrl::Folder(data_dir.join("e2d/store")),
             (None, Size::Three | Size::Five) => StoreUrl::None,
         };
+
         Ok(Site {
             data_dir,
             data_disk: data_disk?,
             store,
             aws: aws?,
             sse: sse?.map(|(sse, _)| sse),
-            archive_keys: archive_keys?,
+            archive_keys: backup_keys?,
             ca_key: ca_key?,
             keep: match max_age?.0 {
                 Duration::ZERO => keep?.0,
@@ -135,21 +140,25 @@ impl Reader<'_> {
         let files = TLS_FILES.map(|key| self.path(key));
         let ca_key = self.path(&keys::CA_KEY);
         let gossip_files = self.many(&keys::GOSSIP_KEY_FILE);
+
         let [ca_cert, server_cert, server_key, peer_cert, peer_key] = files;
         let files = [ca_cert?, server_cert?, server_key?, peer_cert?, peer_key?];
         let ca_key = ca_key?;
         let gossip = self.gossip_keys(gossip_files?, ca_key.as_ref())?;
-        let named = TLS_FILES.iter().map(|key| key.decl.name).zip(files.iter().map(Option::is_some));
-        let gossip_named = [("ca-key", ca_key.is_some()), ("gossip-key-file", gossip.is_some())];
-        let given: Vec<_> =
-            named.clone().chain(gossip_named).filter_map(|(name, given)| given.then_some(name)).collect();
+
+        let tls_settings = TLS_FILES.iter().map(|key| key.decl.name).zip(files.iter().map(Option::is_some));
+        let gossip_settings = [("ca-key", ca_key.is_some()), ("gossip-key-file", gossip.is_some())];
+        let settings = tls_settings.clone().chain(gossip_settings);
+        let given: Vec<_> = settings.filter(|(_, is_set)| *is_set).map(|(name, _)| name).collect();
         if given.is_empty() {
             return Ok(None);
         }
-        let mut missing: Vec<_> = named.filter_map(|(name, given)| (!given).then_some(name)).collect();
+
+        let mut missing: Vec<_> = tls_settings.filter(|(_, is_set)| !is_set).map(|(name, _)| name).collect();
         let from_ca_key =
             |path: &Utf8PathBuf| GossipKeys { seal: SecretSource::AuthorityKey(path.clone()), open: None };
         let gossip = gossip.or(ca_key.as_ref().map(from_ca_key));
+
         match (files, gossip) {
             ([Some(ca_cert), Some(server_cert), Some(server_key), Some(peer_cert), Some(peer_key)], Some(gossip)) => {
                 let server = KeyPair { cert: server_cert, key: server_key };
@@ -179,21 +188,16 @@ impl Reader<'_> {
                 [first] if first.path() == path => "duplicate key file",
                 _ => {
                     let is_ca_key = ca_key == Some(&path);
-                    sources.push(if is_ca_key {
-                        SecretSource::AuthorityKey(path)
-                    } else {
-                        SecretSource::KeyFile(path)
-                    });
+                    let source = if is_ca_key { SecretSource::AuthorityKey(path) } else { SecretSource::KeyFile(path) };
+                    sources.push(source);
                     continue;
                 }
             };
-            return self.fail(ConfigError::of(
-                &keys::GOSSIP_KEY_FILE.decl,
-                origin,
-                path.as_str(),
-                ValueError::new(reason),
-            ));
+
+            let error = ConfigError::of(&keys::GOSSIP_KEY_FILE.decl, origin, path.as_str(), ValueError::new(reason));
+            return self.fail(error);
         }
+
         let mut sources = sources.into_iter();
         Ok(sources.next().map(|seal| GossipKeys { seal, open: sources.next() }))
     }
@@ -228,16 +232,18 @@ impl Reader<'_> {
         let compaction = self.one(&keys::ETCD_COMPACTION);
         let defrag = self.one(&keys::ETCD_DEFRAG);
         let args = self.many(&keys::ETCD_ARG);
+
         let heartbeat = heartbeat?.map(|(time, _)| time);
         let election = election?.map(|(time, _)| time);
-        let (actual_heartbeat, actual_election) =
-            (heartbeat.unwrap_or(ETCD_HEARTBEAT), election.unwrap_or(ETCD_ELECTION));
+        let actual_heartbeat = heartbeat.unwrap_or(ETCD_HEARTBEAT);
+        let actual_election = election.unwrap_or(ETCD_ELECTION);
         if actual_election < actual_heartbeat * 5 {
             return self.fail(ConfigError::ElectionTooShort {
                 election_ms: actual_election.as_millis() as u64,
                 heartbeat_ms: actual_heartbeat.as_millis() as u64,
             });
         }
+
         // Each flag was already validated on its own, so only a duplicate can fail here.
         match Extra::parse(args?.into_iter().map(|(arg, _)| arg)) {
             Ok(extra) => Ok(Etcd {
