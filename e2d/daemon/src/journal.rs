@@ -1,13 +1,22 @@
 //! The decision log: one JSON line per action, wait or operator request, rotated by size.
+//!
+//! [`Note`]s between the entries let `e2d why` and the status page show durations and names. Other readers, including
+//! older versions, skip them.
 
 use camino::{Utf8Path, Utf8PathBuf};
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
 use std::fs::OpenOptions;
 use std::io::{self, Write as _};
 use std::os::unix::fs::OpenOptionsExt as _;
 
 /// The size at which the log is rotated. One previous file is kept.
 const MAX_BYTES: u64 = 1024 * 1024;
+/// The prefix of a filter that also selects notes. The released `DecisionsRequest` cannot take a new field. No line
+/// contains a newline, so this changes no other filter's result, and an older daemon replies with no entries.
+pub(crate) const WITH_NOTES: &str = "\nnotes\n";
+/// The decision name of an entry that carries a note.
+const NOTE: &str = "note";
 
 /// One line of the decision log.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -25,6 +34,48 @@ pub(crate) struct Entry {
     pub(crate) reasons: Vec<String>,
 }
 
+impl Entry {
+    pub(crate) fn is_wait(&self) -> bool {
+        self.outcome == "waits"
+    }
+
+    pub(crate) fn is_note(&self) -> bool {
+        self.decision == NOTE
+    }
+
+    /// Returns the note that this entry carries, unless it is of a kind that only a newer e2d knows.
+    pub(crate) fn note(&self) -> Option<Note> {
+        if self.is_note() { serde_json::from_str(&self.act).ok() } else { None }
+    }
+}
+
+/// Context for the entries around it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Note {
+    /// The daemon started, so earlier waits ended at an unknown time.
+    Started,
+    /// The plan changed. The waits that continue are logged again. Unless `cleared`, the causes of the others may
+    /// persist.
+    WaitsEnded { cleared: bool },
+    /// A member's name, which etcd forgets when the member is removed.
+    Member { id: String, name: String },
+}
+
+impl Note {
+    /// Wraps the note in an entry, which the admin API can carry.
+    pub(crate) fn to_entry(&self, at: jiff::Timestamp) -> Entry {
+        let act = serde_json::json!(self).to_string();
+        Entry { at, decision: NOTE.to_owned(), act, outcome: String::new(), reasons: Vec::new() }
+    }
+}
+
+#[derive(Serialize, Deserialize)]
+struct NoteLine {
+    at: jiff::Timestamp,
+    note: Note,
+}
+
 /// A handle to the log file.
 #[derive(Debug, Clone)]
 pub(crate) struct Journal {
@@ -39,17 +90,30 @@ impl Journal {
 
     /// Appends an entry.
     pub(crate) fn append(&self, entry: &Entry) -> io::Result<()> {
+        self.append_line(entry)
+    }
+
+    pub(crate) fn append_note(&self, note: Note) -> io::Result<()> {
+        self.append_line(&NoteLine { at: jiff::Timestamp::now(), note })
+    }
+
+    fn append_line(&self, value: &impl Serialize) -> io::Result<()> {
         if std::fs::metadata(&self.path).is_ok_and(|meta| meta.len() > MAX_BYTES) {
             std::fs::rename(&self.path, self.path.with_extension("log.1"))?;
         }
-        let mut line = serde_json::to_vec(entry)?;
+
+        let mut line = serde_json::to_vec(value)?;
         line.push(b'\n');
         OpenOptions::new().create(true).append(true).mode(0o600).open(&self.path)?.write_all(&line)
     }
 
     /// Returns the newest `last` entries that contain `about`, oldest first. Skips malformed lines, which a crash can
-    /// leave. A missing log is empty.
+    /// leave. A missing log is empty. If `about` starts with [`WITH_NOTES`], the entries' notes are added.
     pub(crate) fn read(&self, about: Option<&str>, last: usize) -> io::Result<Vec<Entry>> {
+        let about = about.unwrap_or_default();
+        let wants_notes = about.starts_with(WITH_NOTES);
+        let about = about.trim_start_matches(WITH_NOTES);
+
         let mut entries = Vec::new();
         for path in [self.path.with_extension("log.1"), self.path.clone()] {
             let text = match std::fs::read(&path) {
@@ -57,12 +121,40 @@ impl Journal {
                 Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
                 Err(error) => return Err(error),
             };
-            let wanted = text.lines().filter(|line| about.is_none_or(|about| line.contains(about)));
-            entries.extend(wanted.filter_map(|line| serde_json::from_str::<Entry>(line).ok()));
+            for line in text.lines() {
+                if line.contains(about)
+                    && let Ok(entry) = serde_json::from_str(line)
+                {
+                    entries.push(entry);
+                } else if wants_notes && let Ok(NoteLine { at, note }) = serde_json::from_str(line) {
+                    entries.push(note.to_entry(at));
+                }
+            }
         }
-        entries.drain(..entries.len().saturating_sub(last));
+
+        keep_newest(&mut entries, last);
         Ok(entries)
     }
+}
+
+/// Keeps the `last` entries, the notes that end their waits, and each member's name.
+fn keep_newest(entries: &mut Vec<Entry>, last: usize) {
+    let mut excess = entries.iter().filter(|entry| !entry.is_note()).count().saturating_sub(last);
+    let mut named = BTreeSet::new();
+    let mut is_waiting = false;
+
+    entries.retain(|entry| match entry.note() {
+        Some(Note::Member { id, .. }) => named.insert(id),
+        Some(Note::Started | Note::WaitsEnded { .. }) => std::mem::take(&mut is_waiting),
+        None if excess > 0 => {
+            excess -= 1;
+            false
+        }
+        None => {
+            is_waiting |= entry.is_wait();
+            true
+        }
+    });
 }
 
 #[cfg(test)]
@@ -80,6 +172,34 @@ mod tests {
         let new = Entry { reasons: vec!["FromTheFuture".into()], ..old };
         journal.append(&new).unwrap();
         assert_eq!(journal.read(Some("FromTheFuture"), 9).unwrap(), [new]);
+    }
+
+    #[test]
+    fn notes_are_read_only_on_request_and_do_not_count_as_entries() {
+        let dir = tempfile::tempdir().unwrap();
+        let journal = Journal::new(Utf8Path::from_path(dir.path()).unwrap());
+        let member = Note::Member { id: "a".into(), name: "etcd-1".into() };
+        let ended = Note::WaitsEnded { cleared: true };
+        let wait = |act: &str| Entry {
+            at: jiff::Timestamp::UNIX_EPOCH,
+            decision: "evict".into(),
+            act: act.into(),
+            outcome: "waits".into(),
+            reasons: vec![],
+        };
+        for act in ["first", "second"] {
+            journal.append_note(member.clone()).unwrap();
+            journal.append(&wait(act)).unwrap();
+            journal.append_note(ended.clone()).unwrap();
+        }
+
+        assert_eq!(journal.read(None, 9).unwrap(), [wait("first"), wait("second")]);
+        for (about, last, expected) in [("", 1, "second"), ("first", 9, "first")] {
+            let read = journal.read(Some(&format!("{WITH_NOTES}{about}")), last).unwrap();
+            let notes: Vec<_> = read.iter().map(Entry::note).collect();
+            assert_eq!(notes, [Some(member.clone()), None, Some(ended.clone())]);
+            assert_eq!(read[1], wait(expected));
+        }
     }
 
     #[test]

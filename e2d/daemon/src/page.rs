@@ -1,10 +1,12 @@
 //! The status page of `e2d ui` and `e2d report`: one HTML document without scripts or external assets.
 //!
 //! `observe` collects the status and the decision logs, and never reads keys or etcd's data into the page (S19). `view`
-//! and `backups` select what to show, and `render` redacts and escapes it. `activity` adds counts of puts and deletes.
+//! and `backups` select what to show, and `render` redacts and escapes it. `activity` counts puts and deletes, and
+//! `chart` draws them.
 
 mod activity;
 mod backups;
+mod chart;
 mod observe;
 pub(crate) mod redact;
 mod render;

@@ -1,14 +1,22 @@
 //! Merges the decision logs of all nodes, and names the nodes whose log is missing.
 //!
 //! The local daemon relays the requests over gossip, so no quorum is needed. Entries are ordered by each node's own
-//! clock.
+//! clock. [`collect`] returns them as logged, for JSON output. [`summarize`] prepares them for people: `rows` gives
+//! each wait its duration, `routine` selects what to fold away, and `names` replaces IDs.
 
+mod names;
 mod nodes;
+mod routine;
+mod rows;
+mod summary;
 
+pub(crate) use names::DisplayNames;
 pub(crate) use nodes::{Node, nodes};
+pub(crate) use rows::{Row, State};
+pub(crate) use summary::{Summary, summarize, with_context};
 
 use crate::admin::{self, Target};
-use crate::journal::Entry;
+use crate::journal::{Entry, WITH_NOTES};
 use crate::proto::admin_client::AdminClient;
 use crate::proto::{DecisionsReply, DecisionsRequest};
 use crate::status::code::Code;
@@ -55,10 +63,13 @@ pub(crate) async fn collect(
 ) -> Timeline {
     let mut calls = JoinSet::new();
     for node in nodes {
-        let (daemon, node, request) = (daemon.clone(), node.clone(), request.clone());
+        let daemon = daemon.clone();
+        let node = node.clone();
+        let request = request.clone();
         calls.spawn(async move { (fetch(daemon, &node, request).await, node) });
     }
     let mut logs = calls.join_all().await;
+
     let is_complete = |log: &Log| log.as_ref().is_ok_and(|log| !log.truncated);
     if let Some((log, _)) = logs.iter_mut().find(|(log, node)| node.is_local && !is_complete(log)) {
         let decisions = on_disk.map(|entries| entries.into_iter().map(Into::into).collect());
@@ -68,6 +79,18 @@ pub(crate) async fn collect(
 }
 
 async fn fetch(daemon: Option<AdminClient<Channel>>, node: &Node, request: DecisionsRequest) -> Log {
+    let reply = call(daemon.clone(), node, request.clone()).await?;
+
+    // A daemon that predates notes finds nothing when it is asked for them.
+    match request.containing.as_deref().and_then(|filter| filter.strip_prefix(WITH_NOTES)) {
+        Some(filter) if reply.decisions.is_empty() => {
+            call(daemon, node, DecisionsRequest { containing: Some(filter.to_owned()), last: request.last }).await
+        }
+        _ => Ok(reply),
+    }
+}
+
+async fn call(daemon: Option<AdminClient<Channel>>, node: &Node, request: DecisionsRequest) -> Log {
     let mut daemon =
         daemon.ok_or_else(|| format!("{}: the local daemon is not available to relay requests", Code::DaemonDown))?;
     let request = match &node.peer {
@@ -94,7 +117,8 @@ fn describe(status: &tonic::Status) -> String {
 }
 
 fn merge(logs: Vec<(Log, Node)>) -> Timeline {
-    let (mut events, mut gaps) = (Vec::new(), Vec::new());
+    let mut events = Vec::new();
+    let mut gaps = Vec::new();
     for (log, Node { id, name, .. }) in logs {
         match log {
             Err(cause) => gaps.push(Gap { name, cause }),
@@ -108,6 +132,7 @@ fn merge(logs: Vec<(Log, Node)>) -> Timeline {
             }
         }
     }
+
     events.sort_by(|a, b| (a.entry.at, &a.node).cmp(&(b.entry.at, &b.node)));
     gaps.sort();
     Timeline { events, gaps }

@@ -6,22 +6,26 @@ use super::rpc;
 use super::site::SiteArgs;
 use crate::config::Site;
 use crate::journal::{Entry, Journal};
+use crate::proto::admin_client::AdminClient;
 use crate::proto::{DecisionsRequest, StatusReply};
-use crate::status::{disk, text};
-use crate::timeline::{self, Event, Gap, Timeline};
+use crate::status::{disk, label, text};
+use crate::timeline::{self, Gap, Node, Row, Timeline};
 use clap::Args;
 use e2d_core::base::id::MemberId;
 use std::time::Duration;
+use tonic::transport::Channel;
 
 const HELP: &str = "\
 Merges the decision logs of all nodes, and needs no quorum. Nodes whose log is missing are named on stderr, and do not \
 change the exit code. If the daemon is down, only this node's log is shown.
 
-For existing scripts, JSON output covers only this node unless you pass --cluster.
+A wait is shown once, with its duration and whether it has cleared. Routine steps are hidden unless you pass --all.
+
+JSON output has every entry as it was logged. It covers only this node unless you pass --cluster.
 
 Examples:
   e2d why
-  e2d why 8e9e05c52164694d --last 5
+  e2d why etcd-2 --all --last 5
   e2d why --cluster --output json";
 
 /// How long to wait for a stalled daemon before showing only the local log.
@@ -50,63 +54,112 @@ pub struct WhyArgs {
     pub output: Format,
 }
 
+// The flags that `WhyArgs` cannot take without breaking its released shape.
+#[derive(Debug, Default, Args)]
+pub(super) struct WhyDetail {
+    /// Also show routine steps, such as periodic snapshots and brief waits
+    #[arg(long)]
+    all: bool,
+}
+
 impl WhyArgs {
     /// Prints the decisions, oldest first.
     pub fn execute(&self) -> Result<(), Failure> {
+        self.execute_with(&WhyDetail::default())
+    }
+
+    pub(super) fn execute_with(&self, detail: &WhyDetail) -> Result<(), Failure> {
         let site = self.site.site(std::env::vars_os())?;
-        let home = e2d_etcd::datadir::state_dir(&site.data_dir);
         let request = DecisionsRequest { containing: self.member.map(|member| member.to_string()), last: self.last };
-        let entries = Journal::new(&home).read(request.containing.as_deref(), self.last as usize);
-        let entries = entries.map_err(|error| disk::unreadable(home, error))?;
         match self.output {
-            Format::Json if !self.cluster => return print(&json(&entries)?),
-            Format::Table if self.local => {
-                return print(&table("", entries.iter().map(|entry| (String::new(), entry))));
-            }
-            _ => {}
+            Format::Json if self.cluster => rpc::block_on(self.print_cluster_json(&site, &request)),
+            Format::Json => print(&json(&read_local(&site, &request)?)?),
+            Format::Table => rpc::block_on(self.print_table(&site, &timeline::with_context(&request), detail)),
         }
-        let Timeline { mut events, gaps } = rpc::block_on(async { Ok(self.timeline(&site, &request, entries).await) })?;
+    }
+
+    async fn print_cluster_json(&self, site: &Site, request: &DecisionsRequest) -> Result<(), Failure> {
+        let on_disk = read_local(site, request)?;
+        let (daemon, status) = self.connect(site).await;
+        let nodes = self.nodes(site, &status);
+        let Timeline { mut events, gaps } = timeline::collect(daemon, &nodes, request, Ok(on_disk)).await;
+
         events.drain(..events.len().saturating_sub(self.last as usize));
-        print(&match self.output {
-            Format::Json => json(&events)?,
-            Format::Table => cluster_table(&events),
-        })?;
-        for Gap { name, cause } in gaps {
-            note(text::wrap("", &format!("missing decisions of {name}: {cause}"), 6).trim_end());
-        }
+        print(&json(&events)?)?;
+        report_gaps(&gaps);
         Ok(())
     }
 
-    async fn timeline(&self, site: &Site, request: &DecisionsRequest, on_disk: Vec<Entry>) -> Timeline {
+    async fn print_table(&self, site: &Site, request: &DecisionsRequest, detail: &WhyDetail) -> Result<(), Failure> {
+        let on_disk = read_local(site, request)?;
+        let (daemon, status) = self.connect(site).await;
+        let nodes = self.nodes(site, &status);
+        let summary = timeline::summarize(daemon, &status, &nodes, request, Ok(on_disk)).await;
+
+        let is_shown = |row: &Row| detail.all || !row.is_routine;
+        print(&table(&summary.select(self.last as usize, is_shown), !self.local))?;
+
+        if !summary.rows.iter().all(is_shown) {
+            note("routine steps are hidden; add --all to show them");
+        }
+        report_gaps(&summary.gaps);
+        Ok(())
+    }
+
+    /// Returns the local daemon and its status. If it does not respond, the status has only the node ID.
+    async fn connect(&self, site: &Site) -> (Option<AdminClient<Channel>>, StatusReply) {
         let socket = self.site.socket(site);
-        let (daemon, status) =
-            if let Ok(Ok(status)) = tokio::time::timeout(DAEMON_TIMEOUT, rpc::try_status(&socket)).await {
-                (crate::admin::connect(&socket).await.ok(), status)
-            } else {
-                let node = disk::identity(&site.data_dir).ok().flatten().map(|identity| identity.node.to_string());
-                (None, StatusReply { node: node.unwrap_or_default(), ..StatusReply::default() })
-            };
+        if let Ok(Ok(status)) = tokio::time::timeout(DAEMON_TIMEOUT, rpc::try_status(&socket)).await {
+            return (crate::admin::connect(&socket).await.ok(), status);
+        }
+
+        let node = disk::identity(&site.data_dir).ok().flatten().map(|identity| identity.node.to_string());
+        (None, StatusReply { node: node.unwrap_or_default(), ..StatusReply::default() })
+    }
+
+    fn nodes(&self, site: &Site, status: &StatusReply) -> Vec<Node> {
         // A corrupt state file must not hide the log. `e2d status` reports it.
         let saved = disk::recall(&site.data_dir).unwrap_or_default();
-        timeline::collect(daemon, &timeline::nodes(&status, saved.last_members()), request, Ok(on_disk)).await
+        let mut nodes = timeline::nodes(status, saved.last_members());
+        if self.local {
+            nodes.retain(|node| node.is_local);
+        }
+        nodes
     }
 }
 
-fn cluster_table(events: &[Event]) -> String {
-    let width = events.iter().map(|event| event.name.escape_debug().count()).fold("NODE".len(), usize::max);
-    let cell = |name: &str| format!("{:<width$}  ", name.escape_debug().to_string());
-    table(&cell("NODE"), events.iter().map(|event| (cell(&event.name), &event.entry)))
+fn read_local(site: &Site, request: &DecisionsRequest) -> Result<Vec<Entry>, Failure> {
+    let state_dir = e2d_etcd::datadir::state_dir(&site.data_dir);
+    let entries = Journal::new(&state_dir).read(request.containing.as_deref(), request.last as usize);
+    entries.map_err(|error| disk::unreadable(state_dir, error))
 }
 
-/// Renders entries, each with its padded cell of the node column.
-fn table<'a>(node_heading: &str, entries: impl Iterator<Item = (String, &'a Entry)>) -> String {
-    let row = |time: &str, node: &str, decision: &str, event: &str| {
+fn report_gaps(gaps: &[Gap]) {
+    for Gap { name, cause } in gaps {
+        note(text::wrap("", &format!("missing decisions of {name}: {cause}"), 6).trim_end());
+    }
+}
+
+fn table(rows: &[&Row], has_node_column: bool) -> String {
+    let width = rows.iter().map(|row| row.name.escape_debug().count()).fold("NODE".len(), usize::max);
+    let line = |time: &str, name: &str, decision: &str, event: &str| {
+        let name = name.escape_debug().to_string();
+        let node = if has_node_column { format!("{name:<width$}  ") } else { String::new() };
         let prefix = format!("{time:<20}  {node}{decision:<10}  ");
         text::wrap(&prefix, event, prefix.len())
     };
-    let rows = entries.map(|(node, Entry { at, decision, act, outcome, reasons })| {
-        let codes = if reasons.is_empty() { String::new() } else { format!("{}: ", reasons.join(", ")) };
-        row(&format!("{at:.0}"), &node, crate::status::label::decision(decision), &format!("{codes}{act} -> {outcome}"))
-    });
-    std::iter::once(row("TIME", node_heading, "DECISION", "EVENT -> OUTCOME")).chain(rows).collect()
+
+    let mut table = line("TIME", "NODE", "DECISION", "EVENT -> OUTCOME");
+    for row in rows {
+        table += &line(&format!("{:.0}", row.time()), &row.name, label::decision(&row.entry.decision), &describe(row));
+    }
+    table
+}
+
+fn describe(row: &Row) -> String {
+    let Entry { act, outcome, reasons, .. } = &row.entry;
+    let codes = if reasons.is_empty() { String::new() } else { format!("{}: ", reasons.join(", ")) };
+    let outcome = if row.entry.is_wait() { &row.result() } else { outcome };
+    let repeats = row.repeats().map(|repeats| format!(" ({repeats})")).unwrap_or_default();
+    format!("{codes}{act} -> {outcome}{repeats}")
 }

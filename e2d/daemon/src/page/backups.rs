@@ -1,8 +1,9 @@
 //! Summarizes the backups for the status page. Does no I/O.
 
-use super::activity::Chart;
+use super::chart::Chart;
 use super::observe::Observed;
-use crate::proto::{Drill, Store};
+use crate::code::Code;
+use crate::proto::{Drill, StatusReply, Store};
 use crate::status::text::duration;
 use jiff::Timestamp;
 use serde::Serialize;
@@ -24,6 +25,7 @@ pub(super) struct Figure {
 struct Point {
     /// In the format of `e2d restore --at`.
     time: String,
+    seconds: i64,
     ago: String,
     revision: i64,
 }
@@ -31,16 +33,48 @@ struct Point {
 #[derive(Debug, Serialize)]
 pub(super) struct Backups<'a> {
     store: Option<&'a Store>,
-    figures: [Figure; 2],
+    figures: Vec<Figure>,
     range: Option<[Point; 2]>,
-    chart: Option<&'a Chart>,
+    chart: Option<Chart>,
+    /// Why there is no chart.
+    chart_problem: Option<&'a str>,
 }
 
 pub(super) fn summarize(observed: &Observed) -> Backups<'_> {
     // The leader writes the backups, so its view is the most recent.
-    let store = observed.leader.as_ref().unwrap_or(&observed.status).store.as_ref();
-    let figures = [lag(store), drill(store.and_then(|store| store.drill.as_ref()))];
-    Backups { store, figures, chart: observed.chart.as_ref(), range: store.and_then(|store| range(store, observed.at)) }
+    let status = observed.leader.as_ref().unwrap_or(&observed.status);
+    let store = status.store.as_ref();
+
+    let mut figures = vec![lag(store)];
+    figures.extend(replica(status));
+    figures.push(drill(store.and_then(|store| store.drill.as_ref())));
+
+    let range = store.and_then(|store| range(store, observed.at));
+    let chart = match (&observed.changes, &range) {
+        (Some(Ok((counts, read_at))), Some([earliest, latest])) => {
+            Chart::of(counts, earliest.seconds, latest.seconds, read_at.as_second())
+        }
+        _ => None,
+    };
+    let chart_problem = match &observed.changes {
+        Some(Err(problem)) => Some(problem.as_str()),
+        Some(Ok(_)) if chart.is_none() => Some("no deltas were found in this range"),
+        _ => None,
+    };
+    Backups { store, figures, range, chart, chart_problem }
+}
+
+fn replica(status: &StatusReply) -> Option<Figure> {
+    let replica = status.store.as_ref()?.replica.as_ref()?;
+    let (value, detail) = match replica.lag_seconds {
+        None => ("Unknown".into(), "not reported by a leader".into()),
+        Some(_) if replica.revision == 0 => ("Unknown".into(), "no verified copy yet".into()),
+        Some(lag) => (duration(lag as u64), format!("up to revision {}", replica.revision)),
+    };
+
+    let problems = [Code::ReplicaLagging, Code::ReplicaFailed, Code::ReplicaRefused].map(|code| code.to_string());
+    let warns = status.degraded.iter().any(|condition| problems.contains(&condition.reason));
+    Some(Figure { label: "Replica lag", value, detail, warns })
 }
 
 fn lag(store: Option<&Store>) -> Figure {
@@ -70,7 +104,7 @@ fn range(store: &Store, now: Timestamp) -> Option<[Point; 2]> {
     let listed = store.restorable.as_ref()?;
     let point = |seconds: i64, revision| {
         let time = Timestamp::from_second(seconds).ok()?.to_string();
-        Some(Point { time, ago: duration((now.as_second() - seconds).max(0) as u64), revision })
+        Some(Point { time, seconds, ago: duration((now.as_second() - seconds).max(0) as u64), revision })
     };
     // The listing of the store can be minutes old, but the lag is current.
     let complete_at = store.lag_seconds.map_or(0, |lag| now.as_second() - lag.ceil() as i64);

@@ -1,13 +1,13 @@
 //! Completes the local status with what only other nodes know: their decisions and the backup lag.
 
-use super::activity::Chart;
+use super::activity::Changes;
 use crate::admin::{self, Target};
 use crate::code::Code;
 use crate::journal::Journal;
 use crate::proto::admin_client::AdminClient;
 use crate::proto::{DecisionsRequest, StatusReply, StatusRequest};
 use crate::status::disk;
-use crate::timeline::{self, Node, Timeline};
+use crate::timeline::{self, Node, Summary};
 use camino::Utf8Path;
 use jiff::Timestamp;
 use std::time::Duration;
@@ -23,14 +23,16 @@ pub(crate) struct Observed {
     /// The leader's status, if that is another node and it replied.
     pub(super) leader: Option<StatusReply>,
     pub(super) nodes: Vec<Node>,
-    pub(super) timeline: Timeline,
-    pub(super) chart: Option<Chart>,
+    pub(super) timeline: Summary,
+    /// The number of decisions to show per node.
+    pub(super) last: usize,
+    pub(super) changes: Option<Changes>,
 }
 
 /// Collects the `last` decisions and the leader's status. The page reports whatever is unavailable.
 pub(crate) async fn observe(
     status: StatusReply,
-    chart: Option<Chart>,
+    changes: Option<Changes>,
     data_dir: &Utf8Path,
     socket: &Utf8Path,
     last: u32,
@@ -38,16 +40,23 @@ pub(crate) async fn observe(
     let at = Timestamp::now();
     let daemon = if status.down { None } else { admin::connect(socket).await.ok() };
     let nodes = timeline::nodes(&status, disk::recall(data_dir).unwrap_or_default().last_members());
-    let on_disk = Journal::new(&e2d_etcd::datadir::state_dir(data_dir)).read(None, last as usize);
+
+    let request = timeline::with_context(&DecisionsRequest { containing: None, last });
+    let journal = Journal::new(&e2d_etcd::datadir::state_dir(data_dir));
+    let on_disk = journal.read(request.containing.as_deref(), request.last as usize);
     let on_disk = on_disk.map_err(|error| format!("{}: {error}", Code::StateFileUnreadable));
-    let request = DecisionsRequest { containing: None, last };
-    let (leader, timeline) =
-        tokio::join!(leader(daemon.clone(), &status), timeline::collect(daemon, &nodes, &request, on_disk));
-    Observed { at, status, leader, nodes, timeline, chart }
+
+    let timeline = Box::pin(timeline::summarize(daemon.clone(), &status, &nodes, &request, on_disk));
+    let (leader, timeline) = tokio::join!(leader(daemon, &status), timeline);
+    Observed { at, status, leader, nodes, timeline, last: last as usize, changes }
 }
 
 async fn leader(daemon: Option<AdminClient<Channel>>, status: &StatusReply) -> Option<StatusReply> {
-    let mut daemon = daemon.filter(|_| status.role != "leader" && !status.leader.is_empty())?;
+    if status.role == "leader" || status.leader.is_empty() {
+        return None;
+    }
+
+    let mut daemon = daemon?;
     let call = daemon.status(Target::Leader.request(StatusRequest {}));
     Some(tokio::time::timeout(LEADER_TIMEOUT, call).await.ok()?.ok()?.into_inner())
 }

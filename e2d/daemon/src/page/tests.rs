@@ -2,8 +2,12 @@
 
 use super::observe::Observed;
 use super::{Mode, render, serve};
-use crate::proto::{Condition, Decision, Member, Pause, Peer, Restorable, StatusReply, Store};
-use crate::timeline::{self, Event, Gap, Timeline};
+use crate::journal::{Entry, Note};
+use crate::proto::{Condition, Decision, Member, Pause, Peer, Replica, Restorable, StatusReply, Store};
+use crate::timeline::{self, Event, Gap, Summary, Timeline};
+use jiff::Timestamp;
+use std::collections::BTreeMap;
+use std::sync::Arc;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 
@@ -25,12 +29,18 @@ fn filled_with(text: &str) -> Observed {
         degraded: vec![Condition { reason: text(), message: text() }],
         advice: vec![format!("run ` {} `", text())],
         acts: vec![text()],
-        ..serving(Store { url: text(), trouble: text(), ..Store::default() })
+        ..serving(Store {
+            url: text(),
+            trouble: text(),
+            replica: Some(Replica { url: text(), ..Replica::default() }),
+            ..Store::default()
+        })
     };
     let decision = Decision { act: text(), outcome: text(), reasons: vec![text()], ..Decision::default() };
     let event = || Event { entry: decision.clone().into(), node: text(), name: text() };
     let timeline = Timeline { events: vec![event(), event()], gaps: vec![Gap { name: text(), cause: text() }] };
-    Observed { nodes: timeline::nodes(&status, &[]), status, timeline, ..Observed::default() }
+    let timeline = Summary::of(timeline, &status, BTreeMap::new(), 50, Timestamp::UNIX_EPOCH);
+    Observed { nodes: timeline::nodes(&status, &[]), status, timeline, last: 50, ..Observed::default() }
 }
 
 #[test]
@@ -60,6 +70,63 @@ fn a_follower_shows_the_leaders_lag_and_problems() {
     observed.leader = Some(serving(behind));
     let page = html(&observed);
     for expected in ["T00:07:00Z", "warn\">3 min", "Degraded <small>DeltasStalled"] {
+        assert!(page.contains(expected), "{expected} is not in {page}");
+    }
+}
+
+#[test]
+fn only_ongoing_waits_are_bold_and_routine_steps_are_folded() {
+    let at = |second| Timestamp::from_second(second).unwrap();
+    let wait = |second, code: &str| Entry {
+        at: at(second),
+        decision: "evict".into(),
+        act: "member aaaaaaaaaaaaaaaa".into(),
+        outcome: "waits".into(),
+        reasons: vec![code.into()],
+    };
+    let cleared = |second| Note::WaitsEnded { cleared: true }.to_entry(at(second));
+    let name = Note::Member { id: "a".repeat(16), name: "<i>".into() }.to_entry(at(0));
+    let log =
+        [name, wait(0, "StorePending"), cleared(1), wait(10, "MemberUnreachable"), cleared(22), wait(30, "QuorumLost")];
+    let events = log.map(|entry| Event { entry, node: "1".into(), name: "db".into() }).into();
+    let current = BTreeMap::from([("1".to_owned(), vec!["QuorumLost".to_owned()])]);
+    let timeline = Summary::of(Timeline { events, gaps: vec![] }, &StatusReply::default(), current, 50, at(60));
+
+    let page = html(&Observed { timeline, last: 50, ..Observed::default() });
+    let (shown, folded) = page.split_once("<details>").unwrap();
+    for expected in
+        ["cleared after 12 s", "\">MemberUnreachable: member &lt;i&gt;", "ongoing for 30 s", "<b>QuorumLost"]
+    {
+        assert!(shown.contains(expected), "{expected} is not in {shown}");
+    }
+    assert!(!shown.contains("StorePending") && folded.contains("StorePending"), "{page}");
+}
+
+#[test]
+fn commands_have_the_time_before_the_peak_of_deletes_or_the_latest_time() {
+    let restorable = Some(Restorable { earliest_seconds: 60, earliest_revision: 1, latest_seconds: 7260 });
+    let at = "1970-01-01T03:00:00Z".parse().unwrap();
+    let mut observed =
+        Observed { at, status: serving(Store { restorable, ..Store::default() }), ..Observed::default() };
+    assert!(html(&observed).contains("--at 1970-01-01T02:01:00Z"));
+
+    observed.changes = Some(Ok((Arc::new(BTreeMap::from([(7200, [1, 1]), (7231, [0, 9])])), at)));
+    let page = html(&observed);
+    for expected in ["--at 1970-01-01T02:00:30Z", "--since 1970-01-01T02:00:30Z", "plot broken"] {
+        assert!(page.contains(expected), "{expected} is not in {page}");
+    }
+}
+
+#[test]
+fn a_replica_is_shown_with_the_leaders_lag() {
+    let mut observed = Observed { status: serving(Store::default()), ..Observed::default() };
+    assert!(!html(&observed).contains("Replica lag"));
+
+    let replica = Some(Replica { url: "far-away".into(), lag_seconds: Some(600.0), revision: 7, ..Replica::default() });
+    let degraded = vec![Condition { reason: "ReplicaLagging".into(), message: String::new() }];
+    observed.leader = Some(StatusReply { degraded, ..serving(Store { replica, ..Store::default() }) });
+    let page = html(&observed);
+    for expected in ["Replica lag", "warn\">10 min", "up to revision 7", "far-away"] {
         assert!(page.contains(expected), "{expected} is not in {page}");
     }
 }

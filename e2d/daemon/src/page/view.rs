@@ -6,11 +6,11 @@ use crate::journal::Entry;
 use crate::proto::{Database, Health, Member, StatusReply};
 use crate::status::members::State;
 use crate::status::{health, render};
-use crate::timeline::{Event, Gap, Node};
-use e2d_core::base::id::Digest;
+use crate::timeline::{DisplayNames, Gap, Node, Row};
 use e2d_core::base::quorum;
 use indicatif::BinaryBytes;
 use serde::Serialize;
+use std::collections::BTreeSet;
 
 #[derive(Debug, Serialize)]
 pub(super) struct View<'a> {
@@ -27,9 +27,10 @@ pub(super) struct View<'a> {
     database: Figure,
     members: Vec<MemberRow<'a>>,
     backups: Backups<'a>,
-    /// Newest first.
     actions: Vec<String>,
     decisions: Vec<DecisionRow<'a>>,
+    /// The decisions including routine steps; empty if there are no such steps.
+    steps: Vec<DecisionRow<'a>>,
     gaps: &'a [Gap],
 }
 
@@ -48,23 +49,24 @@ struct DecisionRow<'a> {
     name: &'a str,
     time: String,
     entry: &'a Entry,
-    /// The action, with snapshot IDs abbreviated.
-    act: String,
-    /// How many consecutive times the node logged this entry.
-    count: usize,
-    /// The time of the first of those repeats.
-    since: String,
+    state: crate::timeline::State,
+    result: String,
+    repeats: Option<String>,
 }
 
 pub(super) fn of(observed: &Observed) -> View<'_> {
     let Observed { at, status, nodes, timeline, .. } = observed;
+
     let mut problems = problems(observed);
     let mut waits = render::waits(status);
     waits.retain(|wait| !problems.iter().any(|problem| wait.ends_with(&problem.message)));
     let health = if problems.is_empty() { health::assess(status, *at) } else { problems.remove(0) };
+
+    let names = &timeline.names;
+    let has_routine_steps = timeline.rows.iter().any(|row| row.is_routine);
     View {
         at: at.strftime("%F %T UTC").to_string(),
-        name: nodes.first().map_or("", |local| &local.name),
+        name: nodes.first().map_or("", |local| display_name(local, names)),
         status,
         advice: render::advice(status, &[]),
         health,
@@ -72,10 +74,11 @@ pub(super) fn of(observed: &Observed) -> View<'_> {
         waits,
         voters: voters(status),
         database: database(status.database),
-        members: members(status, nodes),
+        members: members(status, nodes, names),
         backups: backups::summarize(observed),
-        actions: status.acts.iter().map(|line| crate::status::label::line(line)).collect(),
-        decisions: decisions(&timeline.events),
+        actions: status.acts.iter().map(|line| names.apply(&crate::status::label::line(line))).collect(),
+        decisions: decisions(observed, |row| !row.is_routine),
+        steps: if has_routine_steps { decisions(observed, |_| true) } else { Vec::new() },
         gaps: &timeline.gaps,
     }
 }
@@ -120,23 +123,30 @@ fn database(database: Option<Database>) -> Figure {
 }
 
 /// Lists the members by name, then the reachable nodes that are not members.
-fn members<'a>(status: &'a StatusReply, nodes: &'a [Node]) -> Vec<MemberRow<'a>> {
+fn members<'a>(status: &'a StatusReply, nodes: &'a [Node], names: &'a DisplayNames) -> Vec<MemberRow<'a>> {
     let runs = |node: &Node, member: &Member| {
         node.member.as_ref() == Some(&member.id) || !node.id.is_empty() && member.name.ends_with(&node.id)
     };
-    let row = |member: &'a Member| member_row(member, nodes.iter().find(|node| runs(node, member)), status);
+    let row = |member: &'a Member| member_row(member, nodes.iter().find(|node| runs(node, member)), status, names);
     let mut rows: Vec<MemberRow<'a>> = status.members.iter().map(row).collect();
     rows.sort_by_key(|row| row.name);
+
     for node in nodes.iter().filter(|node| !status.members.iter().any(|member| runs(node, member))) {
         if let Some(peer) = node.peer.as_ref().filter(|peer| peer.alive) {
-            let (name, address) = (&node.name, &peer.address);
+            let name = display_name(node, names);
+            let address = &peer.address;
             rows.push(MemberRow { name, is_local: false, state: "reachable", role: "peer", id: "", address });
         }
     }
     rows
 }
 
-fn member_row<'a>(member: &'a Member, node: Option<&'a Node>, status: &StatusReply) -> MemberRow<'a> {
+fn member_row<'a>(
+    member: &'a Member,
+    node: Option<&'a Node>,
+    status: &StatusReply,
+    names: &'a DisplayNames,
+) -> MemberRow<'a> {
     let state = match (State::of(member, status), node) {
         // Without etcd's member list, gossip still knows which nodes are reachable.
         (State::Unknown, Some(node)) if !status.down && !node.id.is_empty() => {
@@ -146,7 +156,7 @@ fn member_row<'a>(member: &'a Member, node: Option<&'a Node>, status: &StatusRep
         (state, _) => state.label(),
     };
     MemberRow {
-        name: node.map_or(&member.name, |node| &node.name),
+        name: node.map_or(&member.name, |node| display_name(node, names)),
         is_local: node.is_some_and(|node| node.is_local),
         state,
         role: crate::status::members::role(member, status),
@@ -155,33 +165,27 @@ fn member_row<'a>(member: &'a Member, node: Option<&'a Node>, status: &StatusRep
     }
 }
 
-/// Folds each node's repeated entries, so that a retry loop does not bury the rest.
-fn decisions(events: &[Event]) -> Vec<DecisionRow<'_>> {
-    let mut rows: Vec<DecisionRow<'_>> = Vec::new();
-    for Event { entry, name, .. } in events.iter().rev() {
-        let time = entry.at.strftime("%F %T").to_string();
-        match rows.iter_mut().rfind(|row| row.name == name) {
-            Some(row) if row.entry.act == entry.act && row.entry.outcome == entry.outcome => {
-                row.count += 1;
-                row.since = time;
-            }
-            _ => {
-                rows.push(DecisionRow {
-                    name,
-                    since: time.clone(),
-                    time,
-                    entry,
-                    act: abbreviate(&entry.act),
-                    count: 1,
-                });
-            }
-        }
-    }
-    rows
+fn display_name<'a>(node: &'a Node, names: &'a DisplayNames) -> &'a str {
+    names.get(&node.id).unwrap_or(&node.name)
 }
 
-/// Shortens snapshot IDs to the 12 digits of `e2d snapshot list`.
-fn abbreviate(text: &str) -> String {
-    let words = text.split(' ').map(|word| if word.parse::<Digest>().is_ok() { &word[..12] } else { word });
-    words.collect::<Vec<_>>().join(" ")
+/// Lists the most recent wanted rows of each node, newest first.
+fn decisions(observed: &Observed, is_wanted: fn(&Row) -> bool) -> Vec<DecisionRow<'_>> {
+    let Observed { timeline, last, .. } = observed;
+    let nodes: BTreeSet<&str> = timeline.rows.iter().map(|row| row.name.as_str()).collect();
+    let mut rows = Vec::new();
+    for node in nodes {
+        rows.extend(timeline.select(*last, |row| row.name == node && is_wanted(row)));
+    }
+    rows.sort_by_key(|row| row.time());
+
+    let rows = rows.into_iter().rev().map(|row| DecisionRow {
+        name: &row.name,
+        time: row.time().strftime("%F %T").to_string(),
+        entry: &row.entry,
+        state: row.state,
+        result: row.result(),
+        repeats: row.repeats(),
+    });
+    rows.collect()
 }

@@ -12,7 +12,7 @@ const ID_DIGITS: usize = 16;
 /// be the argument of a command.
 const PREFIXES: [&str; 6] = ["member ", "learner ", "node ", "from ", ": ", ", "];
 /// Commands that take a member ID. A message that suggests one keeps its IDs.
-const NEEDS_ID: [&str; 2] = ["--lost", "members remove"];
+pub(crate) const NEEDS_ID: [&str; 2] = ["--lost", "members remove"];
 
 /// Member names by member ID and by node ID.
 pub(super) struct Names(BTreeMap<String, String>);
@@ -80,8 +80,13 @@ impl Names {
 }
 
 /// Splits a member name into the node's name and its ID.
-fn split(name: &str) -> Option<(&str, &str)> {
-    name.rsplit_once('-').filter(|(_, id)| id.len() == ID_DIGITS && id.bytes().all(|byte| byte.is_ascii_hexdigit()))
+pub(crate) fn split(name: &str) -> Option<(&str, &str)> {
+    name.rsplit_once('-').filter(|(_, id)| is_id(id))
+}
+
+/// Returns whether `word` has the form of a member or node ID.
+pub(crate) fn is_id(word: &str) -> bool {
+    word.len() == ID_DIGITS && word.bytes().all(|byte| byte.is_ascii_hexdigit())
 }
 
 #[cfg(test)]

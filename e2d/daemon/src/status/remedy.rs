@@ -69,6 +69,11 @@ pub(super) fn of(reason: &str) -> Option<&'static Row> {
     ROWS.get(reason)
 }
 
+/// Returns whether a wait is a normal part of an operation: it ends by itself, and degrades nothing.
+pub(crate) fn is_harmless(reason: &str) -> bool {
+    of(reason).is_some_and(|row| matches!(row.remedy, Remedy::Automatic) && !row.degrades)
+}
+
 fn parse() -> Result<BTreeMap<String, Row>, toml::de::Error> {
     let table: Table = toml::from_str(include_str!("../codes.toml"))?;
     Ok(table.section.into_iter().flat_map(|section| section.rows).map(|row| (row.code.clone(), row)).collect())

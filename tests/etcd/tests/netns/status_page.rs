@@ -45,6 +45,7 @@ mod slow {
             wait_for_page(&cluster, URL, &["Unavailable <small>", "<b>Next</b>", "Missing: etcd-3", "earliest"])?;
         let (_, timeline) = page.split_once("id=\"timeline\"").context("no timeline")?;
         ensure!(timeline.contains(">etcd-2</th>"), "{timeline}");
+        wait_for_page(&cluster, URL, &[">ongoing for ", "<b>QuorumLost</b> linearizable"])?;
         why_reports(&cluster, "etcd-3: PeerUnreachable")?;
 
         cluster.set_e2d_binary(3, Some(Parts::locate()?.released_e2d()?));
@@ -92,6 +93,8 @@ mod slow {
                 "{table}"
             );
         }
+        ensure!(all.iter().all(|entry| entry["decision"] != "note"), "{all:?}");
+
         let is_local = |entry: &Value| all.iter().any(|other| other["at"] == entry["at"] && other["name"] == "etcd-1");
         ensure!(!local.is_empty() && local.iter().all(is_local), "{local:?}");
         Ok(())

@@ -3,6 +3,7 @@
 use super::Reconciler;
 use crate::code::Code;
 use crate::journal::{Entry, Journal};
+use crate::status::notes::Notes;
 use crate::status::waits::explain;
 use camino::Utf8Path;
 use e2d_core::base::code::Code as CoreCode;
@@ -13,6 +14,7 @@ use e2d_core::plan::Verdict;
 /// The decision log, and the state that keeps repeats out of it.
 pub(super) struct DecisionLog {
     journal: Journal,
+    notes: Notes,
     /// The plan that was last logged.
     last_plan: Vec<(&'static str, Summary)>,
     /// Whether the last write failed.
@@ -21,7 +23,7 @@ pub(super) struct DecisionLog {
 
 impl DecisionLog {
     pub(super) fn new(state_dir: &Utf8Path) -> Self {
-        Self { journal: Journal::new(state_dir), last_plan: Vec::new(), is_failing: false }
+        Self { journal: Journal::new(state_dir), notes: Notes::default(), last_plan: Vec::new(), is_failing: false }
     }
 }
 
@@ -61,9 +63,15 @@ impl Reconciler {
     /// Logs the plan's waits if its summary has changed.
     pub(super) fn log_waits(&mut self, report: &Report) {
         let plan: Vec<_> = report.lines.iter().map(summarize).collect();
-        if plan == self.log.last_plan {
+        let has_changed = plan != self.log.last_plan;
+        for note in self.log.notes.next(&self.world, report, has_changed) {
+            // A note only aids display, and `record` reports an unwritable log.
+            let _ = tokio::task::block_in_place(|| self.log.journal.append_note(note));
+        }
+        if !has_changed {
             return;
         }
+
         self.log.last_plan = plan;
         tracing::debug!(plan = %report, "plan");
         for Line { decision, verdict } in &report.lines {
