@@ -63,7 +63,7 @@ struct Arguments {
     record: Option<Utf8PathBuf>,
 }
 
-/// A benchmark, as numbered in `docs/reference/benchmarks.md`.
+/// A benchmark, by the number of its goal in `docs/design/guarantees.md`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 #[value(rename_all = "verbatim")]
 enum Name {
