@@ -1,4 +1,4 @@
-//! Limits source files to 700 lines, excluding tests.
+//! Limits source files to 700 lines, excluding tests and blank lines.
 //!
 //! Top-level `#[cfg(test)]` items and files in a package's `tests` directory do not count. This relies on rustfmt,
 //! which puts the closing brace of a top-level item in the first column.
@@ -41,7 +41,7 @@ fn lines_without_tests(text: &str) -> usize {
         if line == "#[cfg(test)]" {
             in_test = true;
         }
-        if !in_test {
+        if !in_test && !line.trim().is_empty() {
             count += 1;
         }
         // The item ends with its closing brace, or is a single line such as `mod tests;`.
@@ -68,6 +68,11 @@ mod tests {
         let failed = check(&file("tests/sim/src/world.rs", FAIL_LINES + 1));
         assert!(failed.len() == 1 && !failed[0].warning);
         assert_eq!(check(&file("tests/etcd/tests/netns.rs", FAIL_LINES + 1)), []);
+    }
+
+    #[test]
+    fn blank_lines_do_not_count() {
+        assert_eq!(lines_without_tests("fn one() {\n    two();\n\n    three();\n}\n\n"), 4);
     }
 
     #[test]
