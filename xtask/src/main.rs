@@ -70,14 +70,7 @@ enum Task {
         binaries: Option<Utf8PathBuf>,
     },
     /// Runs the default tier of tests, and reports what it left out.
-    Test {
-        /// Runs every test, with all etcd versions and the pinned Kubernetes.
-        #[arg(long)]
-        all: bool,
-        /// Arguments for cargo-nextest, which select from all tiers: `cargo xtask test -- -p e2d-core quorum`.
-        #[arg(last = true)]
-        select: Vec<String>,
-    },
+    Test(test::Options),
     /// Runs linters and other static checks.
     Check,
     /// Applies clippy fixes, formats, and regenerates the reference pages.
@@ -138,7 +131,7 @@ fn run(task: Task) -> Result<ExitCode> {
         Task::Up { nodes, etcd, keep, .. } => up::run(&workspace, nodes.parse()?, etcd, keep),
         Task::Parts { names } => Ok(parts::run(&workspace, &names)),
         Task::Package { binaries } => package::run(&workspace, binaries.as_deref()),
-        Task::Test { all, select } => test::run(&workspace, all, &select),
+        Task::Test(options) => test::run(&workspace, &options),
         Task::Check => check::run(&workspace),
         Task::Fix => fix::run(&workspace),
         Task::Api(options) => api::run(&workspace, &options),

@@ -6,6 +6,9 @@ use camino::Utf8PathBuf;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::process::{Command, Stdio};
 
+/// Longer arguments, such as generated test filters, are left out of a printed command line.
+const MAX_SHOWN_ARGUMENT: usize = 500;
+
 /// Returns a command for the cargo that started xtask.
 pub(crate) fn cargo() -> Command {
     Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
@@ -42,6 +45,11 @@ pub(crate) fn read(command: &mut Command) -> Result<String> {
 /// Prints a command line and runs it, both showing and capturing its output. Returns whether it succeeded, and its
 /// stdout followed by its stderr. A non-zero exit status is not an error.
 pub(crate) fn run_and_capture(command: &mut Command) -> Result<(bool, String)> {
+    run_and_observe(command, |_| {})
+}
+
+/// Like [`run_and_capture`], and passes each line of stderr to `observe` as it arrives.
+pub(crate) fn run_and_observe(command: &mut Command, observe: impl FnMut(&str)) -> Result<(bool, String)> {
     out::note(&format!("$ {}", command_line(command)));
     let mut child = command
         .stdin(Stdio::null())
@@ -49,21 +57,25 @@ pub(crate) fn run_and_capture(command: &mut Command) -> Result<(bool, String)> {
         .stderr(Stdio::piped())
         .spawn()
         .with_context(|| format!("cannot start `{}`", command_line(command)))?;
-    let (stdout, stderr) = (child.stdout.take(), child.stderr.take());
+
+    let stdout = child.stdout.take();
+    let stderr = child.stderr.take();
     let (first, second) = std::thread::scope(|scope| {
-        let reader = scope.spawn(|| stdout.map(|stream| tee(stream, std::io::stdout())));
-        let second = stderr.map(|stream| tee(stream, std::io::stderr()));
+        let reader = scope.spawn(|| stdout.map(|stream| tee(stream, std::io::stdout(), |_| {})));
+        let second = stderr.map(|stream| tee(stream, std::io::stderr(), observe));
         (reader.join().unwrap_or_default(), second)
     });
+
     let status = child.wait()?;
     Ok((status.success(), first.unwrap_or_default() + &second.unwrap_or_default()))
 }
 
 /// Copies `from` to `to` line by line, and returns the copied text.
-fn tee(from: impl Read, mut to: impl Write) -> String {
+fn tee(from: impl Read, mut to: impl Write, mut observe: impl FnMut(&str)) -> String {
     let mut all = String::new();
     for line in BufReader::new(from).split(b'\n').map_while(Result::ok) {
         let line = String::from_utf8_lossy(&line);
+        observe(&line);
         let _ = writeln!(to, "{line}");
         all.push_str(&line);
         all.push('\n');
@@ -76,6 +88,7 @@ pub(crate) fn command_line(command: &Command) -> String {
     let words = std::iter::once(command.get_program()).chain(command.get_args());
     let words = words.map(|word| word.to_string_lossy()).enumerate().map(|(index, word)| match word.rsplit_once('/') {
         Some((_, name)) if index == 0 => name.to_owned(),
+        _ if word.len() > MAX_SHOWN_ARGUMENT => "…".to_owned(),
         _ if word.is_empty() || word.contains([' ', '"', '$', '*', '(']) => format!("'{word}'"),
         _ => word.into_owned(),
     });

@@ -67,7 +67,7 @@ impl AddAssign for Tally {
 }
 
 /// Removes ANSI colour sequences from a line.
-fn without_colour(line: &str) -> String {
+pub(crate) fn without_colour(line: &str) -> String {
     let mut parts = line.split('\u{1b}');
     let mut plain = parts.next().unwrap_or_default().to_owned();
     for part in parts {

@@ -5,6 +5,7 @@
 
 mod listing;
 mod needs;
+mod progress;
 mod selection;
 
 use crate::parts::{self, EtcdVersion, Part};
@@ -16,6 +17,7 @@ use anyhow::{Result, ensure};
 use camino::Utf8PathBuf;
 use listing::Listing;
 use needs::Need;
+use progress::Progress;
 use std::io::IsTerminal;
 use std::num::NonZero;
 use std::process::{Command, ExitCode, Stdio};
@@ -41,43 +43,112 @@ impl Versions {
     pub(crate) const ALL: Self = Self { etcd: &EtcdVersion::ALL, kubernetes: Part::Kubernetes, ..Self::DEFAULT };
 }
 
-/// Runs a tier, or the tests that `arguments` select, and prints the totals as the last line.
-pub(crate) fn run(workspace: &Workspace, all: bool, arguments: &[String]) -> Result<ExitCode> {
-    let tally = tier(workspace, all, arguments)?;
+#[derive(clap::Args, Default)]
+pub(crate) struct Options {
+    /// Runs every test, with all etcd versions and the pinned Kubernetes.
+    #[arg(long)]
+    all: bool,
+    /// Completes an interrupted `--all` of the same sources. Tests that have failed still count as failed.
+    #[arg(long, requires = "all")]
+    resume: bool,
+    /// Arguments for cargo-nextest, which select from all tiers: `cargo xtask test -- -p e2d-core quorum`.
+    #[arg(last = true)]
+    select: Vec<String>,
+}
+
+/// Runs a tier or the selected tests, and prints the totals as the last line.
+pub(crate) fn run(workspace: &Workspace, options: &Options) -> Result<ExitCode> {
+    let tally = tier(workspace, options)?;
     tally.print();
     Ok(if tally.failed == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-/// Runs the default tier or all tests, with doctests; or only what `arguments` select from all tests.
-pub(crate) fn tier(workspace: &Workspace, all: bool, arguments: &[String]) -> Result<Tally> {
-    let selection = if all || !arguments.is_empty() { Selection::parse(arguments)? } else { Selection::default_tier() };
+/// Runs the default tier or all tests, with doctests; or only the selected tests.
+pub(crate) fn tier(workspace: &Workspace, options: &Options) -> Result<Tally> {
+    let is_whole_tier = options.select.is_empty();
+    let selection =
+        if is_whole_tier && !options.all { Selection::default_tier() } else { Selection::parse(&options.select)? };
+    let progress = open_progress(workspace, options)?;
+
     parts::ensure(workspace, &[Part::Protoc])?;
     let mut tally = Tally::default();
-    if arguments.is_empty() {
+    if is_whole_tier {
         build::tests()?;
-        tally += count(cargo().args(["test", "--quiet", "--workspace", "--doc"]))?;
+        tally += count(cargo().args(["test", "--quiet", "--workspace", "--doc"]), |_| {})?;
     } else {
         // `--lib` and `--test` do not build the binaries of other packages.
         build::binaries(&["e2d", "control-plane"])?;
     }
-    tally += selected(workspace, selection, if all { Versions::ALL } else { Versions::DEFAULT })?;
-    if !all {
+
+    let versions = if options.all { Versions::ALL } else { Versions::DEFAULT };
+    tally += match progress {
+        Some(progress) => unfinished(workspace, selection, versions, progress)?,
+        None => selected(workspace, selection, versions)?,
+    };
+    if !options.all {
         let etcd = EtcdVersion::DEFAULT.name();
         out::note(&format!("multi-version tests used etcd {etcd} only; `cargo xtask test --all` runs everything"));
     }
     Ok(tally)
 }
 
+/// Opens the record of an `--all` run. Outside a git checkout there is none.
+fn open_progress(workspace: &Workspace, options: &Options) -> Result<Option<Progress>> {
+    if !options.all {
+        return Ok(None);
+    }
+
+    match progress::path(workspace, &options.select) {
+        path if options.resume => Progress::resume(&path?).map(Some),
+        Ok(path) => Progress::start(&path).map(Some),
+        Err(error) => {
+            out::note(&format!("warning: this run cannot be resumed: {error:#}"));
+            Ok(None)
+        }
+    }
+}
+
+/// Runs the selected tests that have no recorded result. The totals include those that have one.
+fn unfinished(
+    workspace: &Workspace,
+    mut selection: Selection,
+    versions: Versions,
+    mut progress: Progress,
+) -> Result<Tally> {
+    let mut tally = progress.tally();
+    let earlier_failures = progress.failures();
+    if tally != Tally::default() {
+        out::note(&format!("resuming after {} finished tests", tally.passed + tally.failed));
+        selection.restrict_to_any(progress.unfinished());
+    }
+
+    tally += run_nextest(workspace, selection, versions, Some(&mut progress))?;
+    for test in earlier_failures {
+        out::note(&format!("failed before the run was resumed: {test}"));
+    }
+    Ok(tally)
+}
+
 /// Runs the selected tests with cargo-nextest, and reports what was left out.
-pub(crate) fn selected(workspace: &Workspace, mut selection: Selection, versions: Versions) -> Result<Tally> {
+pub(crate) fn selected(workspace: &Workspace, selection: Selection, versions: Versions) -> Result<Tally> {
+    run_nextest(workspace, selection, versions, None)
+}
+
+fn run_nextest(
+    workspace: &Workspace,
+    mut selection: Selection,
+    versions: Versions,
+    mut progress: Option<&mut Progress>,
+) -> Result<Tally> {
     parts::ensure(workspace, &[Part::Protoc, Part::CargoNextest])?;
     let mut list = nextest(workspace, "list");
     list.args(["--message-format", "json"]).args(selection.list_arguments()).stderr(Stdio::inherit());
     let listing = Listing::parse(&program::read(&mut list)?)?;
+    let tests = listing.selected();
 
     let mut command = nextest(workspace, "run");
     let mut left_out = listing.outside_default_tier();
-    for (need, filter) in needs::of(&listing.selected()) {
+    for (need, filter) in needs::of(&tests) {
         match provide(workspace, need, versions, &mut command, &mut left_out) {
             Ok(()) => {}
             Err(error) if is_ci() => return Err(error),
@@ -87,8 +158,23 @@ pub(crate) fn selected(workspace: &Workspace, mut selection: Selection, versions
             }
         }
     }
+
     command.args(selection.run_arguments()).env("E2D_TEST_LONG_SCENARIOS", versions.fault_tests.name());
-    let tally = count(with_environment(workspace, &mut command))?;
+    if let Some(progress) = &progress {
+        // The record needs a line for each test, and a resumed run may have none left.
+        command.env("NEXTEST_STATUS_LEVEL", "pass");
+        if progress.tally() != Tally::default() {
+            command.env("NEXTEST_NO_TESTS", "pass");
+        }
+    }
+
+    let tally = count(with_environment(workspace, &mut command), |line| {
+        if let Some(progress) = &mut progress
+            && let Err(error) = progress.observe(line, &tests)
+        {
+            out::note(&format!("warning: cannot record this result: {error:#}"));
+        }
+    })?;
     for tests in left_out {
         out::note(&format!("not run: {tests}"));
     }
@@ -162,8 +248,8 @@ fn e2d_under_test(workspace: &Workspace) -> Utf8PathBuf {
 }
 
 /// Runs a test runner and counts its results. A runner that fails without a failed test counts as one failure.
-fn count(runner: &mut Command) -> Result<Tally> {
-    let (ok, text) = program::run_and_capture(runner)?;
+fn count(runner: &mut Command, observe: impl FnMut(&str)) -> Result<Tally> {
+    let (ok, text) = program::run_and_observe(runner, observe)?;
     let tally = Tally::from_output(&text);
     Ok(Tally { failed: tally.failed.max(u64::from(!ok)), ..tally })
 }

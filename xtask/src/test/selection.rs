@@ -1,7 +1,7 @@
 //! Translates the arguments after `--` for cargo-nextest.
 //!
 //! `-p` becomes a filter, because passing it to cargo would recompile dependencies with different features. All filters
-//! are combined into one `-E`, because nextest runs the union of several.
+//! are repeated in each `-E`, because nextest runs the union of several.
 
 use anyhow::{Context, Result};
 
@@ -32,6 +32,8 @@ const RUN_SWITCHES: [&str; 6] =
 pub(crate) struct Selection {
     /// Filter expressions that a test must all match.
     filters: Vec<String>,
+    /// Filter expressions of which a test must also match one, if there are any.
+    alternatives: Vec<String>,
     /// Arguments for both `nextest list` and `nextest run`.
     shared: Vec<String>,
     run_only: Vec<String>,
@@ -71,15 +73,26 @@ impl Selection {
         self.filters.push(format!("({filter})"));
     }
 
+    /// Keeps only the tests that also match one of `filters`.
+    pub(super) fn restrict_to_any(&mut self, filters: Vec<String>) {
+        self.alternatives = filters;
+    }
+
     pub(super) fn list_arguments(&self) -> Vec<String> {
         let mut arguments = Vec::new();
         if !self.shared.iter().any(|argument| TARGETS.contains(&split(argument).0)) {
             // By default cargo also builds the examples.
             arguments.push("--tests".into());
         }
-        if !self.filters.is_empty() {
+
+        for alternative in &self.alternatives {
+            let filters = [&self.filters[..], &[format!("({alternative})")]].concat();
+            arguments.extend(["-E".into(), filters.join(" & ")]);
+        }
+        if self.alternatives.is_empty() && !self.filters.is_empty() {
             arguments.extend(["-E".into(), self.filters.join(" & ")]);
         }
+
         arguments.extend_from_slice(&self.shared);
         arguments
     }
@@ -113,6 +126,13 @@ mod tests {
         let filter = "(package(a) + package(b) + package(c)) & ((test(=x)))";
         assert_eq!(arguments, ["--tests", "-E", filter, "--ignore-default-filter", "quorum"]);
         assert!(parse("quorum -p").is_err());
+    }
+
+    #[test]
+    fn each_alternative_keeps_the_other_filters() {
+        let mut selection = parse("-p a").unwrap();
+        selection.restrict_to_any(vec!["x".into(), "y".into()]);
+        assert_eq!(selection.list_arguments()[1..5], ["-E", "(package(a)) & (x)", "-E", "(package(a)) & (y)"]);
     }
 
     #[test]
