@@ -1,10 +1,6 @@
 //! Tests snapshot encryption: key access, tamper detection and rejection of unencrypted snapshots.
 
-#![expect(clippy::unwrap_used, reason = "a panic is how a test fails")]
-
-#[path = "common/fixtures.rs"]
-mod fixtures;
-
+use crate::fixtures;
 use camino::Utf8Path;
 use e2d_backup::catalogue::{self, Contents};
 use e2d_backup::keys::{FileKey, KeyError, Keys, MasterKey, MasterKeyError, Passphrase, Rewrapped};

@@ -1,16 +1,9 @@
 //! Tests writing, fetching, verifying and listing snapshots, including failures.
 
-#![expect(clippy::unwrap_used, clippy::panic, reason = "a panic is how a test fails")]
-
-#[path = "common/fixtures.rs"]
-mod fixtures;
-#[path = "snapshots/listing.rs"]
 mod listing;
-#[path = "snapshots/reading.rs"]
 mod reading;
-#[path = "common/spy_store.rs"]
-mod spy_store;
 
+use crate::fixtures::{self, LINEAGE};
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_backup::catalogue::{self, Contents};
 use e2d_backup::choice::{SelectionCriteria, Trust, choose};
@@ -24,7 +17,6 @@ use e2d_backup::store::{
 };
 use e2d_core::base::id::{Digest, Epoch, NodeId, Nonce, Revision, SnapshotId};
 use e2d_core::observe::OtherBackups;
-use fixtures::LINEAGE;
 use jiff::Timestamp;
 use std::io;
 use std::os::unix::fs::MetadataExt as _;

@@ -1,6 +1,6 @@
 //! Tests fetching and verifying a snapshot when the store fails or the data is corrupt.
 
-use crate::{FORM, ScratchDir, check, contents, damage, etcd_snapshot, now, object, write};
+use super::{FORM, ScratchDir, check, contents, damage, etcd_snapshot, now, object, write};
 use camino::Utf8Path;
 use e2d_backup::keys::Keys;
 use e2d_backup::snapshot::{self, CheckError, FetchError, Part};

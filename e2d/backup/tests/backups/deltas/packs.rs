@@ -1,7 +1,7 @@
 //! Packs save requests, and never change a result.
 
-use super::spy_store::SpyStore;
 use super::*;
+use crate::spy_store::SpyStore;
 use e2d_backup::delta::{Summary, SummaryReader};
 use e2d_backup::store::{Condition, Prefix};
 

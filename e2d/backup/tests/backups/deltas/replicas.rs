@@ -1,8 +1,8 @@
 //! Tests that a replica restores the same records as its source, with only its own key.
 
-use super::fixtures::{LINEAGE, metadata};
-use super::spy_store::SpyStore;
 use super::*;
+use crate::fixtures::{LINEAGE, metadata};
+use crate::spy_store::SpyStore;
 use e2d_backup::replica::{Copier, DeltaCopier, KeyedStore, Reach, ReplicaError, Route};
 use e2d_backup::restorable::{Auditor, Depth, find_gap};
 use e2d_backup::snapshot::{self, Compression, Part, SnapshotForm, StoredSnapshot};

@@ -1,10 +1,6 @@
 //! Compares parsed etcd databases with etcd's own responses, and tests corrupted copies.
 
-#![expect(clippy::unwrap_used, clippy::panic, reason = "a panic is how a test fails")]
-
-#[path = "databases/old.rs"]
 mod old;
-#[path = "databases/packed.rs"]
 mod packed;
 
 use base64ct::{Base64, Encoding};

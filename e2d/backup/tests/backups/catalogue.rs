@@ -1,11 +1,6 @@
 //! Tests the catalogue with unreadable objects, and the request cost of polling.
 
-#![expect(clippy::unwrap_used, reason = "a panic is how a test fails")]
-
-#[expect(dead_code, reason = "these tests use no quirk")]
-#[path = "common/spy_store.rs"]
-mod spy_store;
-
+use crate::spy_store::SpyStore;
 use e2d_backup::catalogue::{self, Contents, Reader};
 use e2d_backup::choice::{SelectionCriteria, SkipReason, Trust, choose};
 use e2d_backup::delta::{DeltaName, Stream};
@@ -22,7 +17,6 @@ use e2d_core::protocol::retention::Rules;
 use e2d_core::state::layout::Layout;
 use e2d_core::state::lineage::{Claim, ClaimKind, Lineage, LineageState, PastEpoch};
 use jiff::Timestamp;
-use spy_store::SpyStore;
 use std::sync::Arc;
 use std::time::Duration;
 

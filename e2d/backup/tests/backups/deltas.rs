@@ -1,16 +1,7 @@
 //! Tests that deltas replay identically onto a real database however they are split, or fail with a specific error.
 
-#![expect(clippy::unwrap_used, reason = "a panic is how a test fails")]
-
-#[path = "common/fixtures.rs"]
-mod fixtures;
-#[path = "deltas/packs.rs"]
 mod packs;
-#[path = "deltas/replicas.rs"]
 mod replicas;
-#[path = "common/spy_store.rs"]
-#[expect(dead_code, reason = "these tests need no quirk")]
-mod spy_store;
 
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_backup::database::{Database, KeyValue, Lease, Position, Record};

@@ -1,7 +1,5 @@
 //! Tests that the snapshot codec round-trips and rejects invalid input.
 
-#![expect(clippy::unwrap_used, reason = "a panic is how a test fails")]
-
 use e2d_backup::snapshot::{
     Check, Codec, Compression, DecodeError, EncodeError, Encoded, Manifest, ManifestError, Outcome, SnapshotForm,
     StoredSnapshot, WrappedKey, decode, encode,
@@ -10,7 +8,7 @@ use e2d_core::base::id::{Digest, SnapshotId};
 use proptest::prelude::*;
 use std::io::{self, Read, Write};
 
-const GOLDEN: &[u8] = include_bytes!("data/golden/manifest-v1.json");
+const GOLDEN: &[u8] = include_bytes!("../data/golden/manifest-v1.json");
 
 fn golden() -> Manifest {
     Manifest::decode(GOLDEN).unwrap().manifest
@@ -167,7 +165,7 @@ fn manifest_v1_format_is_stable() {
 
 #[test]
 fn wrapped_key_v1_format_is_stable() {
-    let bytes = include_bytes!("data/golden/key-v1.json");
+    let bytes = include_bytes!("../data/golden/key-v1.json");
     let key: WrappedKey = serde_json::from_slice(bytes).unwrap();
     assert_eq!((key.format, key.master_key_id.as_str()), (1, "backup-2026"));
     assert_eq!(serde_json::to_string_pretty(&key).unwrap() + "\n", String::from_utf8(bytes.to_vec()).unwrap());
@@ -176,10 +174,10 @@ fn wrapped_key_v1_format_is_stable() {
 #[test]
 fn verification_result_v1_format_is_stable() {
     for (bytes, sound) in [
-        (include_bytes!("data/golden/check-v1-sound.json").as_slice(), true),
-        (include_bytes!("data/golden/check-v1-damaged.json").as_slice(), false),
-        (include_bytes!("data/golden/check-v1-drilled.json").as_slice(), true),
-        (include_bytes!("data/golden/check-v1-failed.json").as_slice(), true),
+        (include_bytes!("../data/golden/check-v1-sound.json").as_slice(), true),
+        (include_bytes!("../data/golden/check-v1-damaged.json").as_slice(), false),
+        (include_bytes!("../data/golden/check-v1-drilled.json").as_slice(), true),
+        (include_bytes!("../data/golden/check-v1-failed.json").as_slice(), true),
     ] {
         let check: Check = serde_json::from_slice(bytes).unwrap();
         assert_eq!(matches!(check.outcome, Outcome::Sound(_)), sound);

@@ -1,7 +1,7 @@
 //! Tests how the catalogue classifies snapshots, and how it handles a misbehaving store.
 
+use super::{WANTED, check, contents, etcd_snapshot, object, try_write, write};
 use crate::spy_store::{Quirk, SpyStore};
-use crate::{WANTED, check, contents, etcd_snapshot, object, try_write, write};
 use e2d_backup::catalogue::{self, Contents};
 use e2d_backup::choice::choose;
 use e2d_backup::keys::Keys;

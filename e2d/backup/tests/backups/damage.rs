@@ -1,10 +1,6 @@
 //! Tests that a corrupt byte anywhere in the store yields either a correct restore or an error (S15).
 
-#![expect(clippy::unwrap_used, reason = "a panic is how a test fails")]
-
-#[path = "common/fixtures.rs"]
-mod fixtures;
-
+use crate::fixtures::{self, LINEAGE};
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_backup::catalogue;
 use e2d_backup::choice::{SelectionCriteria, Trust, choose};
@@ -14,7 +10,6 @@ use e2d_backup::keys::{FileKey, Keys};
 use e2d_backup::snapshot::{self, Compression, Part, SnapshotForm, StoredSnapshot};
 use e2d_backup::store::{Condition, Key, MemoryStore, Prefix, Store};
 use e2d_core::base::id::{ClusterId, Epoch, NodeId, Nonce, Revision};
-use fixtures::LINEAGE;
 use jiff::Timestamp;
 use prost::Message as _;
 use std::error::Error;
