@@ -90,7 +90,7 @@ fn tags(input: &Input, role: &str) -> Result<BTreeMap<String, String>> {
     Ok(all.chain([("Name".into(), format!("k8s-{role}-{}", input.cluster))]).collect())
 }
 
-/// Selects this cluster's worker groups. Environments in one account may have clusters of the same name.
+/// Selects this cluster's node groups. Environments in one account may have clusters of the same name.
 pub(super) fn agent_tags(input: &Input) -> Result<String> {
     let prefix = tag_prefix(input)?;
     let selector = format!("{prefix}service=k8s-agents,{prefix}role={}", syntax::label("name", &input.cluster)?);
