@@ -4,6 +4,7 @@ mod addons;
 mod advertise;
 mod backups;
 mod boot;
+mod cluster_file;
 mod config;
 mod datadog;
 mod dns;
@@ -27,6 +28,7 @@ mod pool;
 mod preview;
 mod secret_store;
 mod secrets;
+mod site;
 mod status;
 mod target;
 mod template;
@@ -35,16 +37,34 @@ mod up;
 mod watchdog;
 
 use crate::code::Code;
-use clap::{Parser, Subcommand};
+use crate::error::Reported;
+use clap::{Arg, Parser, Subcommand};
+use e2d_terminal::conventions::{Flags as _, Layout as _};
 use e2d_terminal::exit::Failure;
 use e2d_terminal::output::Format;
 use e2d_terminal::version;
-use history::SiteCommand as _;
+use site::SiteCommand as _;
 use std::ffi::OsString;
+
+/// The sections of `--help`.
+const GROUPS: &[(&str, &[&str])] = &[
+    ("Create and delete", &["init", "plan", "up", "addons", "down", "local"]),
+    ("Inspect and connect", &["status", "doctor", "outputs", "kubeconfig"]),
+    ("Back up and restore", &["snapshot", "history", "browse", "undo", "restore"]),
+    ("Maintain", &["roll", "pause", "resume"]),
+    ("Set up your own machines", &["secrets", "installer", "boot", "token", "join"]),
+    ("Tools", &["config", "template", "completions", "version"]),
+    ("Daemons", &["advertise", "dns", "node-controller"]),
+];
+
+const VERBOSE_HELP: &str = "Print every event, object and wait on its own line";
 
 /// Set up and run a Kubernetes control plane on e2d.
 #[derive(Debug, Parser)]
 #[command(name = "control-plane", version = version::text(), propagate_version = false, max_term_width = 100)]
+#[command(grouped(GROUPS))]
+// This type cannot gain a field, so the commands that condense their progress read the flag themselves.
+#[command(arg = Arg::new("verbose").verbose_flag().help(VERBOSE_HELP))]
 pub struct Cli {
     /// The command to run.
     #[command(subcommand)]
@@ -74,11 +94,11 @@ pub enum Verb {
     Roll(maintenance::RollArgs),
     /// Save a final snapshot and scale controllers and workers to zero
     Pause(maintenance::PauseArgs),
-    /// Start a paused cluster and restore the sizes of its worker groups
+    /// Start a paused cluster and restore the sizes of its node groups
     Resume(maintenance::ResumeArgs),
-    /// Save an etcd snapshot of a cluster on AWS, or list its snapshots
+    /// Save an etcd snapshot, or list the snapshots
     Snapshot(backups::SnapshotArgs),
-    /// Restore a cluster on AWS to an earlier time
+    /// Restore a cluster to an earlier time
     Restore(backups::RestoreArgs),
     /// Show when Kubernetes objects were created, changed and deleted
     History(history::HistoryArgs),
@@ -127,6 +147,7 @@ pub enum Verb {
     #[command(hide = true)]
     HostDns(host_dns::HostDnsArgs),
     /// Print a shell completion script
+    #[command(after_help = "Example:\n  control-plane completions bash > /etc/bash_completion.d/control-plane")]
     Completions {
         /// Shell to complete for
         shell: clap_complete::Shell,
@@ -134,8 +155,7 @@ pub enum Verb {
     /// Print the version and commit
     #[command(after_help = "Example:\n  control-plane version --output json")]
     Version {
-        /// Output format
-        #[arg(long, short, value_name = "FORMAT", value_enum, default_value_t)]
+        #[arg(output_flag())]
         output: Format,
     },
     /// Generate man pages and reference documentation
@@ -161,6 +181,7 @@ impl Cli {
             | Verb::DrainOnTermination => logging::start_for_daemon(),
             _ => logging::start_for_command(),
         }
+
         let outcome = match self.verb {
             Verb::Init(args) => args.run(),
             Verb::Template(args) => args.run(),
@@ -171,9 +192,9 @@ impl Cli {
             Verb::Resume(args) => args.run(),
             Verb::Snapshot(args) => args.run(),
             Verb::Restore(args) => args.run(),
-            Verb::History(args) => args.run(),
+            Verb::History(args) => args.execute(),
             Verb::Browse(args) => args.run(),
-            Verb::Undo(args) => args.run(),
+            Verb::Undo(args) => args.execute(),
             Verb::Plan(args) => args.run(),
             Verb::Up(args) => args.run(),
             Verb::Outputs(args) => args.run(),
@@ -210,4 +231,14 @@ fn runtime() -> Result<tokio::runtime::Runtime, Failure> {
 /// Converts an `anyhow` error to a failure with its reason code.
 fn failed(error: anyhow::Error) -> Failure {
     crate::error::report(error)
+}
+
+/// Returns a usage error, for a combination of arguments that clap cannot check.
+fn usage(message: &str) -> Failure {
+    Failure::Usage(clap::Error::raw(clap::error::ErrorKind::ArgumentConflict, format!("{message}\n")))
+}
+
+/// Writes to standard output, in a function that returns an `anyhow` error.
+fn print(text: &str) -> anyhow::Result<()> {
+    Ok(e2d_terminal::output::print(text).map_err(Reported)?)
 }

@@ -13,6 +13,7 @@ pub(crate) use apply::install;
 use super::target::timeout;
 use camino::Utf8PathBuf;
 use clap::{Args, Subcommand};
+use e2d_terminal::conventions::Flags as _;
 use e2d_terminal::output::Format;
 use std::time::Duration;
 
@@ -22,7 +23,7 @@ pub struct AddonsArgs {
     #[command(subcommand)]
     command: Command,
     /// Path to the cluster file [default: clusters.yaml, or without one the cluster of `control-plane local up`]
-    #[arg(long, global = true, value_name = "FILE", help_heading = "Cluster")]
+    #[arg(file_flag(), global = true, help_heading = "Cluster")]
     file: Option<Utf8PathBuf>,
     /// Cluster name; required if the file has several
     #[arg(long, global = true, value_name = "NAME", help_heading = "Cluster")]
@@ -36,8 +37,7 @@ pub struct AddonsArgs {
     /// Kubeconfig context [default: the current context]
     #[arg(long, global = true, value_name = "NAME", help_heading = "Cluster")]
     context: Option<String>,
-    /// Print every object and wait on its own line, also on a terminal
-    #[arg(long, global = true)]
+    #[arg(verbose_flag(), help = super::VERBOSE_HELP)]
     verbose: bool,
 }
 
@@ -77,6 +77,9 @@ enum Command {
         /// Do not wait for add-ons to become ready; helm still waits for charts
         #[arg(long)]
         no_wait: bool,
+        /// Print the changes without applying them, like `addons plan`
+        #[arg(dry_run_flag())]
+        dry_run: bool,
         /// Time to wait for the add-ons, and for each chart
         #[arg(long, value_name = "DURATION", default_value = "5m", value_parser = timeout)]
         timeout: Duration,
@@ -88,8 +91,11 @@ enum Command {
         #[arg(long)]
         delete_data: bool,
         /// Confirm the deletions; without this, only list them
-        #[arg(long)]
+        #[arg(yes_flag())]
         yes: bool,
+        /// List the deletions without changing anything
+        #[arg(dry_run_flag())]
+        dry_run: bool,
         /// Path to helm 3.13+ or 4; needed only for extra charts
         #[arg(long, value_name = "PATH", default_value = "helm")]
         helm: Utf8PathBuf,
@@ -101,8 +107,7 @@ enum Command {
 
 #[derive(Debug, Args)]
 struct Output {
-    /// Output format
-    #[arg(long = "output", short = 'o', value_enum, default_value_t)]
+    #[arg(output_flag())]
     format: Format,
 }
 

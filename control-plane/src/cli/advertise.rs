@@ -21,6 +21,9 @@ const EXAMPLE: &str = "\
 Each service resolves as NAME.service.CLUSTER_DOMAIN while its check passes. To run this command under systemd, enable \
 control-plane-advertise.service.
 
+Example:
+  control-plane advertise --config advertise.yaml --check
+
 Example file:
   seeds: [k8s.example.com]
   key_file: /etc/control-plane/pool.key
@@ -69,6 +72,7 @@ async fn serve(config: Config, key: &PoolKey) -> Result<(), Failure> {
         Some(ip) => ip,
         None => detect_address(&config.seeds).await?,
     };
+
     let mut terminate = signal(SignalKind::terminate()).map_err(Failure::failed)?;
     let mut interrupt = signal(SignalKind::interrupt()).map_err(Failure::failed)?;
     let stop = async {
@@ -77,9 +81,11 @@ async fn serve(config: Config, key: &PoolKey) -> Result<(), Failure> {
             _ = interrupt.recv() => {}
         }
     };
+
     let pool = pool::join(SocketAddr::new(ip, config.gossip_port), key, config.seeds).await?;
     tracing::info!("advertising services at {ip}");
     systemd::notify_ready();
+
     tokio::select! {
         () = advertise(&pool, &config.services, report, stop) => tracing::info!("withdrew all services"),
         () = address_lost(ip) => {

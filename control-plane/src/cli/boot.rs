@@ -1,9 +1,9 @@
 //! `control-plane boot`: resolves the inputs, runs each step and prints its changes.
 
-use super::config::read_cluster_file;
+use super::cluster_file::{read_cluster_file, select_cluster};
 use super::secret_store::SecretStoreLocation;
+use crate::cluster::ClusterFile;
 use crate::cluster::machine::Machine;
-use crate::cluster::{Cluster, ClusterFile};
 use crate::code::Code;
 use crate::node::boot::{Boot, BootError, Change, Step};
 use crate::node::controller::{AwsResources, Controller};
@@ -16,6 +16,7 @@ use clap::Args;
 use control_plane_aws::{Identity, IdentityError, Metadata};
 use e2d_pki::Owner;
 use e2d_pki::cluster::Component;
+use e2d_terminal::conventions::Flags as _;
 use e2d_terminal::exit::{Exit, Failure};
 use e2d_terminal::{output, stray};
 use jiff::Timestamp;
@@ -29,12 +30,12 @@ use std::net::IpAddr;
 #[command(
     after_help = "Boot is idempotent: rerun it after an interruption or a configuration change. Restarts of etcd \
     and the control plane components roll through the controllers one at a time.\n\n\
-    Examples:\n  control-plane boot --secrets ./secrets --controllers 10.0.0.1,10.0.0.2,10.0.0.3 --plan\n  \
+    Examples:\n  control-plane boot --secrets ./secrets --controllers 10.0.0.1,10.0.0.2,10.0.0.3 --dry-run\n  \
     control-plane boot --secrets ./secrets --controllers 10.0.0.1 --file clusters.yaml --machine machine.yaml --root image"
 )]
 pub struct BootArgs {
     /// Path to the cluster file
-    #[arg(long, value_name = "FILE", default_value = "/etc/kubernetes/clusters.yaml")]
+    #[arg(file_flag(), default_value = "/etc/kubernetes/clusters.yaml")]
     pub file: Utf8PathBuf,
     /// Cluster name; required if the file defines several
     #[arg(long, value_name = "NAME")]
@@ -59,7 +60,7 @@ pub struct BootArgs {
     #[arg(long, value_name = "STEP", value_enum)]
     pub from: Option<Step>,
     /// Print the changes without applying them
-    #[arg(long)]
+    #[arg(dry_run_flag(), alias = "plan")]
     pub plan: bool,
     #[command(flatten)]
     pub aws: AwsResources,
@@ -73,10 +74,6 @@ pub(super) const DEFAULT_MACHINE_FILE: &str = "/etc/kubernetes/machine.yaml";
 enum PreflightError {
     #[error("cannot load machine file {path}")]
     InvalidMachineFile { path: Utf8PathBuf, source: Box<dyn std::error::Error + Send + Sync> },
-    #[error("{0} defines more than one cluster")]
-    MultipleClusters(Utf8PathBuf),
-    #[error("{file} has no cluster named {name:?}")]
-    UnknownCluster { file: Utf8PathBuf, name: String },
     #[error("invalid controller configuration: {}", .0.join("; "))]
     InvalidController(Vec<String>),
     #[error("cannot find system user {0}")]
@@ -90,6 +87,7 @@ impl BootArgs {
         if let Some(stray) = self.backups.as_deref().and_then(stray::find) {
             output::note(&format!("warning: {}: --backups {stray}; {}", Code::SuspiciousValue, stray.fix()));
         }
+
         let runtime = super::runtime()?;
         let machine = runtime.block_on(machine(self.machine.as_deref(), &file))?;
         let mut cluster = cluster.clone();
@@ -98,6 +96,7 @@ impl BootArgs {
             let public = runtime.block_on(Metadata::default().public_address()).map_err(metadata_failure)?;
             cluster.api_sans.extend(public.map(|address| address.to_string()));
         }
+
         let secrets = runtime.block_on(self.secrets.read_for_boot(&self.root))?;
         let controller = Controller {
             domain: cluster.cluster_domain.clone().unwrap_or_else(|| format!("{name}.{}", file.tag_namespace)),
@@ -113,12 +112,14 @@ impl BootArgs {
             aws: self.aws.clone(),
             root: "/".into(),
         };
+
         let problems = controller.problems();
         if !problems.is_empty() {
             let hint = "check --controllers, the machine file and the cluster file; nothing was changed";
             let failure = Failure::with_hint(Exit::BadConfiguration, PreflightError::InvalidController(problems), hint);
             return Err(failure.reason(Code::InvalidControllerConfig));
         }
+
         let users = if self.root == "/" { Users::look_up()? } else { Users::default() };
         let boot = Boot { controller: &controller, root: &self.root, owners: &users };
         runtime.block_on(self.run(&boot, Spec::controller(&file, &controller).as_ref()))
@@ -129,21 +130,26 @@ impl BootArgs {
         let steps = if self.root == "/" { &Step::ALL[..] } else { &Step::DISK };
         let row = |step: &str, what: &str| output::print(&format!("{step:<14}{what}\n"));
         row("STEP", if self.plan { "WOULD CHANGE" } else { "CHANGED" })?;
+
         let mut is_converged = true;
         for step in steps.iter().filter(|step| self.from.is_none_or(|from| **step >= from)) {
-            let (name, now) = (step.to_string(), Timestamp::now());
-            let changes = match if self.plan { boot.preview(*step, now).await } else { boot.run(*step, now).await } {
+            let name = step.to_string();
+            let now = Timestamp::now();
+            let outcome = if self.plan { boot.preview(*step, now).await } else { boot.run(*step, now).await };
+            let changes = match outcome {
                 Ok(changes) => changes.iter().map(Change::to_string).collect(),
                 Err(_) if self.plan && !is_converged => vec!["unknown until earlier steps are applied".into()],
                 Err(error) => return Err(boot_failure(error)),
             };
             is_converged &= changes.is_empty();
+
             if changes.is_empty() {
                 row(&name, "nothing")?;
             }
             for change in changes {
                 row(&name, &change)?;
             }
+
             // Before the components start, so that a controller that is stuck booting is monitored too.
             if *step == Step::Files {
                 for change in datadog::setup(agent, &self.root, self.plan).await {
@@ -151,6 +157,7 @@ impl BootArgs {
                 }
             }
         }
+
         if self.root == "/" {
             host_dns::warn_if_bypassed().await;
         }
@@ -187,26 +194,6 @@ fn boot_failure(error: BootError) -> Failure {
     let code = error.source.code();
     Failure::failed_with_hint(error, "later steps were skipped; fix the cause and rerun `control-plane boot`")
         .reason(code)
-}
-
-pub(super) fn select_cluster<'a>(
-    path: &Utf8Path,
-    file: &'a ClusterFile,
-    name: Option<&str>,
-) -> Result<(String, &'a Cluster), Failure> {
-    let named = || file.clusters.iter().filter_map(|cluster| Some((file.name(cluster)?, cluster)));
-    let found = match (name, &file.clusters[..]) {
-        (None, [_]) => named().next().ok_or_else(|| PreflightError::MultipleClusters(path.into())),
-        (None, _) => Err(PreflightError::MultipleClusters(path.into())),
-        (Some(name), _) => named()
-            .find(|(known, _)| known == name)
-            .ok_or_else(|| PreflightError::UnknownCluster { file: path.into(), name: name.into() }),
-    };
-    found.map_err(|error| {
-        let known: Vec<String> = named().map(|(name, _)| name).collect();
-        Failure::with_hint(Exit::BadConfiguration, error, format!("pass --cluster with one of: {}", known.join(", ")))
-            .reason(Code::ClusterNotSelected)
-    })
 }
 
 /// The UID and GID of each component's system user.

@@ -1,10 +1,12 @@
 //! `control-plane config`: read-only commands for the cluster file.
 
+use super::cluster_file::{cluster_file_failure, read_cluster_file, warn};
 use super::preview;
-use crate::cluster::{self, Cluster, ClusterFile, FileError};
+use crate::cluster::{self, Cluster, ClusterFile};
 use crate::code::Code;
 use camino::{Utf8Path, Utf8PathBuf};
 use clap::{Args, Subcommand};
+use e2d_terminal::conventions::Flags as _;
 use e2d_terminal::exit::{Exit, Failure};
 use e2d_terminal::output;
 
@@ -21,12 +23,12 @@ pub enum ConfigVerb {
     /// Validate a cluster file and list its problems
     #[command(
         after_help = "Also warns about values that are probably mistakes, and about those that `up` or `addons` \
-        would refuse.\n\nExample:\n  control-plane config check clusters.yaml --strict"
+        would refuse.\n\nExample:\n  control-plane config check --file clusters.yaml --strict"
     )]
     Check(CheckArgs),
     /// Print a cluster file with all defaults filled in
     #[command(after_help = "Also converts a stack file of the Pulumi module to a cluster file.\n\n\
-        Example:\n  control-plane config show Pulumi.k8s-controllers.yaml > clusters.yaml")]
+        Example:\n  control-plane config show --file Pulumi.k8s-controllers.yaml > clusters.yaml")]
     Show(FileArgs),
     /// Print the cluster file reference as Markdown
     #[command(hide = true)]
@@ -40,8 +42,11 @@ pub enum ConfigVerb {
 #[derive(Debug, Args)]
 pub struct FileArgs {
     /// Path to the cluster file
-    #[arg(value_name = "FILE", default_value = "clusters.yaml")]
+    #[arg(file_flag(), default_value = "clusters.yaml")]
     pub file: Utf8PathBuf,
+    /// The released spelling of `--file`.
+    #[arg(value_name = "FILE", hide = true, conflicts_with = "file")]
+    positional: Option<Utf8PathBuf>,
 }
 
 /// Arguments of `config check`.
@@ -56,8 +61,9 @@ pub struct CheckArgs {
 
 impl CheckArgs {
     fn run(&self) -> Result<(), Failure> {
-        let path = &self.input.file;
+        let path = self.input.path();
         let (file, mut warnings) = cluster::read_with_warnings(path).map_err(cluster_file_failure)?;
+
         let mut names = Vec::new();
         for cluster in &file.clusters {
             let name = file.name(cluster).unwrap_or_default();
@@ -65,6 +71,7 @@ impl CheckArgs {
             names.push(name);
         }
         warn(path, &warnings);
+
         let count = match warnings.len() {
             0 => return output::print(&format!("{}: valid\n", names.join(", "))),
             1 => "1 warning".into(),
@@ -94,7 +101,7 @@ impl ConfigArgs {
         match self.verb {
             ConfigVerb::Check(args) => args.run(),
             ConfigVerb::Show(args) => {
-                let text = serde_saphyr::to_string(&args.read()?).map_err(Failure::failed)?;
+                let text = serde_saphyr::to_string(&read_cluster_file(args.path())?).map_err(Failure::failed)?;
                 output::print(&text)
             }
             ConfigVerb::Reference => output::print(&cluster::page()),
@@ -104,45 +111,7 @@ impl ConfigArgs {
 }
 
 impl FileArgs {
-    fn read(&self) -> Result<ClusterFile, Failure> {
-        read_cluster_file(&self.file)
-    }
-}
-
-/// Reads a cluster file and prints its warnings. They never stop a command, because a deployed stack may have the value.
-pub(super) fn read_cluster_file(path: &Utf8Path) -> Result<ClusterFile, Failure> {
-    let (file, warnings) = cluster::read_with_warnings(path).map_err(cluster_file_failure)?;
-    warn(path, &warnings);
-    Ok(file)
-}
-
-pub(super) fn warn(path: &Utf8Path, warnings: &[String]) {
-    for warning in warnings {
-        output::note(&format!("warning: {}: {path}: {warning}", Code::SuspiciousValue));
-    }
-}
-
-/// Converts a cluster file error to a failure with exit code 78, because a retry cannot fix it.
-pub(super) fn cluster_file_failure(error: FileError) -> Failure {
-    let hint = match error {
-        FileError::Read { .. } => {
-            "pass the path of your cluster file (see --help), or create one with `control-plane init`"
-        }
-        FileError::Form { .. } | FileError::Problems { .. } => "`control-plane config schema` describes every field",
-    };
-    Failure::with_hint(Exit::BadConfiguration, error, hint).reason(Code::InvalidClusterFile)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_missing_cluster_file_suggests_init() {
-        let Err(Failure::Other { exit, complaints }) = read_cluster_file("/nowhere/clusters.yaml".into()) else {
-            panic!()
-        };
-        assert_eq!(exit, Exit::BadConfiguration);
-        assert!(complaints[0].hint.as_deref().unwrap().contains("`control-plane init`"));
+    fn path(&self) -> &Utf8Path {
+        self.positional.as_deref().unwrap_or(&self.file)
     }
 }

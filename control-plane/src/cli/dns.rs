@@ -53,14 +53,18 @@ impl DnsArgs {
             let context = Code::InvalidKubeconfig.error("cannot configure the Kubernetes API client");
             kube_client::connect(path).await.context(context).map_err(failed)?;
         }
+
         let zones = Sender::new(Zones::new(&self.domain));
-        let server = tokio::spawn(listen(self.listen).await?.serve(zones.subscribe()));
+        let listener = listen(self.listen).await?;
+        let server = tokio::spawn(listener.serve(zones.subscribe()));
         let pool = match self.gossip_address.zip(self.key_file) {
             Some((address, path)) => Some(pool::join(address, &pool::read_key(&path)?, self.seeds).await?),
             None => None,
         };
+
         // Readiness cannot wait for Nodes: boot creates the RBAC objects after it has started this unit.
         systemd::notify_ready();
+
         let nodes = self.kubeconfig.as_ref().map(|path| Box::pin(node_watch::run(path, &zones)));
         let services = pool.as_ref().map(|pool| follow_services(pool, &zones));
         tokio::select! {
@@ -69,6 +73,7 @@ impl DnsArgs {
             Err(error) = server => return Err(Failure::failed(error)),
             _ = terminate.recv() => {}
         }
+
         if let Some(pool) = &pool {
             pool.leave().await;
         }

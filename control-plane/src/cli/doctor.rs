@@ -1,6 +1,6 @@
 //! `control-plane doctor`.
 
-use super::target::TargetArgs;
+use super::target::{FormatArgs, TargetArgs};
 use crate::code::Code;
 use crate::deploy::deployed::Deployed;
 use crate::deploy::doctor::{self, Check, Outcome};
@@ -14,28 +14,30 @@ use e2d_terminal::output;
 pub struct DoctorArgs {
     #[command(flatten)]
     target: TargetArgs,
-    /// Print JSON
-    #[arg(long)]
-    json: bool,
+    #[command(flatten)]
+    format: FormatArgs,
 }
 
 impl DoctorArgs {
     pub(super) fn run(self) -> Result<(), Failure> {
-        let (mut checks, mut printed) = (Vec::new(), Ok(()));
+        let mut checks = Vec::new();
+        let mut printed = Ok(());
         let mut report = |check: Check| {
-            if !self.json && printed.is_ok() {
+            if !self.format.is_json() && printed.is_ok() {
                 printed = output::print(&check.to_string());
             }
             checks.push(check);
         };
+
         self.target.run(async |target| {
             doctor::run(&Deployed::load(&target).await?, &mut report).await;
             Ok(())
         })?;
         printed?;
-        if self.json {
+        if self.format.is_json() {
             output::print(&output::json(&checks)?)?;
         }
+
         let failed = checks.iter().filter(|check| check.outcome == Outcome::Fail).count();
         if failed == 0 {
             return Ok(());

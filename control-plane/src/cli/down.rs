@@ -3,6 +3,7 @@
 use super::target::{Confirm, TargetArgs, timeout};
 use crate::deploy::down::{self, Mode};
 use clap::Args;
+use e2d_terminal::conventions::Flags as _;
 use e2d_terminal::exit::Failure;
 use e2d_terminal::output;
 use std::time::Duration;
@@ -12,7 +13,8 @@ use std::time::Duration;
 #[command(after_help = "Keeps the backups, the secrets, the KMS key and the service account issuer, from which \
     `control-plane up` restores the cluster. Never deletes persistent volumes, or workers outside `node_groups`. Safe to \
     interrupt and run again.\n\n\
-    Example:\n  control-plane down")]
+    Examples:\n  control-plane down --dry-run\n  control-plane down")]
+#[expect(clippy::struct_excessive_bools, reason = "independent flags")]
 pub struct DownArgs {
     #[command(flatten)]
     target: TargetArgs,
@@ -30,7 +32,15 @@ pub struct DownArgs {
     timeout: Duration,
     #[command(flatten)]
     confirm: Confirm,
+    /// Print what would be deleted without changing anything
+    #[arg(dry_run_flag())]
+    dry_run: bool,
 }
+
+/// Ends a dry run at the confirmation, which comes after the plan and before the first change.
+#[derive(Debug, thiserror::Error)]
+#[error("dry run: nothing was changed")]
+struct DryRun;
 
 impl DownArgs {
     pub(super) fn run(self) -> Result<(), Failure> {
@@ -39,11 +49,19 @@ impl DownArgs {
             (false, true) => Mode::SkipSnapshot,
             (false, false) => Mode::Snapshot,
         };
-        let confirm = |question: &str| self.confirm.ask(question);
-        if self.replica_only {
-            let delete = async |target| Box::pin(down::delete_replica(&target, self.timeout, confirm)).await;
-            return output::print(&self.target.run(delete)?);
-        }
-        output::print(&self.target.run(async |target| Box::pin(down::run(&target, mode, self.timeout, confirm)).await)?)
+        let confirm = |question: &str| if self.dry_run { Err(DryRun.into()) } else { self.confirm.ask(question) };
+
+        let report = self.target.run(async |target| {
+            let outcome = if self.replica_only {
+                Box::pin(down::delete_replica(&target, self.timeout, confirm)).await
+            } else {
+                Box::pin(down::run(&target, mode, self.timeout, confirm)).await
+            };
+            match outcome {
+                Err(error) if error.is::<DryRun>() => Ok(format!("{DryRun}\n")),
+                outcome => outcome,
+            }
+        })?;
+        output::print(&report)
     }
 }

@@ -1,6 +1,6 @@
 //! Reads the facts file of `template` and `addons`.
 
-use super::config::warn;
+use super::cluster_file::warn;
 use crate::cluster::AddonFacts;
 use crate::support::input::{self, json};
 use camino::Utf8Path;

@@ -1,17 +1,16 @@
 //! `control-plane history`, `browse` and `undo`.
 
-use super::backups::print;
-use super::local::default_directory;
-use super::target::TargetArgs;
-use crate::deploy::backups::{AwsSite, LocalSite, Selector, Site};
+use super::site::{SiteArgs, SiteCommand};
+use super::{print, usage};
+use crate::deploy::backups::{Selector, Site};
 use crate::deploy::history::browse::Browser;
 use crate::deploy::history::undo::{Commands, Request, Undo, Verdict};
 use crate::deploy::history::{self, Change, Name, Pattern};
 use crate::error::Reported;
-use crate::local::state_dir::StateDir;
 use anyhow::Result;
 use camino::Utf8PathBuf;
 use clap::Args;
+use e2d_terminal::conventions::Flags as _;
 use e2d_terminal::exit::Failure;
 use e2d_terminal::output::{self, Format, Table};
 use serde_json::json;
@@ -20,51 +19,7 @@ use tokio::signal::unix::{SignalKind, signal};
 /// These change every few seconds, so `history` shows them only if they are named.
 const NOISY_RESOURCES: [&str; 2] = ["events", "leases"];
 
-/// Selects a cluster on AWS, or a local one.
-#[derive(Debug, Args)]
-#[command(next_help_heading = "Cluster selection")]
-pub(super) struct SiteArgs {
-    #[command(flatten)]
-    target: TargetArgs,
-    /// Use the control plane of `control-plane local` instead of a cluster on AWS
-    #[arg(long, conflicts_with_all = ["file", "cluster"])]
-    local: bool,
-    /// State directory of the local control plane
-    #[arg(long, value_name = "DIR", requires = "local")]
-    state_dir: Option<Utf8PathBuf>,
-}
-
-impl SiteArgs {
-    /// Returns the flags that select the same cluster in another command.
-    fn flags(&self) -> Vec<String> {
-        if !self.local {
-            return self.target.flags();
-        }
-
-        let mut flags = vec!["--local".into()];
-        if let Some(directory) = &self.state_dir {
-            flags.extend(["--state-dir".into(), directory.to_string()]);
-        }
-        flags
-    }
-}
-
-/// A command that works on either kind of cluster.
-pub(super) trait SiteCommand {
-    fn site(&self) -> &SiteArgs;
-
-    async fn run_on(&self, site: &impl Site) -> Result<()>;
-
-    fn run(&self) -> Result<(), Failure> {
-        let SiteArgs { target, local, state_dir } = self.site();
-        if !local {
-            return target.run(async |target| Box::pin(self.run_on(&Box::pin(AwsSite::load(&target)).await?)).await);
-        }
-        let directory =
-            camino::absolute_utf8(state_dir.clone().unwrap_or_else(default_directory)).map_err(Failure::failed)?;
-        super::runtime()?.block_on(Box::pin(self.run_on(&LocalSite(&StateDir(directory))))).map_err(super::failed)
-    }
-}
+const EXPECTED_OBJECT: &str = "expected one object as KIND/NAME or KIND NAME, such as namespace/shop";
 
 #[derive(Debug, Args)]
 #[group(id = "point", multiple = false)]
@@ -87,33 +42,41 @@ impl PointArgs {
 #[derive(Debug, Args)]
 #[command(
     after_help = "Reads only the backups, so it also works on a paused cluster. Events and Leases are shown only \
-    if you name their kind.\n\nExamples:\n  control-plane history --deleted --since '1h ago'\n  \
+    if you name their kind.\n\nExamples:\n  control-plane history --deleted --since 1h\n  \
     control-plane history deployment/web -n shop"
 )]
 pub struct HistoryArgs {
     /// Show only this kind, or this object
     #[arg(value_name = "KIND[/NAME]")]
     object: Option<Pattern>,
+    /// Name of the object, if the first argument is only its kind
+    name: Option<String>,
     /// Show only this namespace [default: all]
     #[arg(long, short)]
     namespace: Option<String>,
     /// Show only deletions
     #[arg(long)]
     deleted: bool,
-    /// Show the changes after this time, such as '1h ago' [default: as far back as the backups have no gap]
+    /// Show the changes after this time, such as 1h or 2026-11-22T03:00:00Z [default: as far back as the backups have no gap]
     #[arg(long, value_name = "TIME")]
     since: Option<String>,
     /// Show the changes after this etcd revision
     #[arg(long, value_name = "NUMBER", conflicts_with = "since", value_parser = clap::value_parser!(i64).range(1..))]
     revision: Option<i64>,
-    /// Output format
-    #[arg(long, short, value_name = "FORMAT", value_enum, default_value_t)]
+    #[arg(output_flag())]
     output: Format,
     #[command(flatten)]
     site: SiteArgs,
 }
 
 impl HistoryArgs {
+    pub(super) fn execute(mut self) -> Result<(), Failure> {
+        if let Some(object) = &mut self.object {
+            set_name(object, self.name.take())?;
+        }
+        self.run()
+    }
+
     fn selects(&self, name: &Name) -> bool {
         let namespace = if name.resource == "namespaces" { Some(&name.name) } else { name.namespace.as_ref() };
         let is_in_scope = self.namespace.is_none() || self.namespace.as_ref() == namespace;
@@ -125,6 +88,8 @@ impl HistoryArgs {
 }
 
 impl SiteCommand for HistoryArgs {
+    const NAME: &str = "history";
+
     fn site(&self) -> &SiteArgs {
         &self.site
     }
@@ -135,22 +100,27 @@ impl SiteCommand for HistoryArgs {
             if change.name.as_ref().is_some_and(|name| !self.selects(name)) {
                 return Ok(());
             }
+
             let is_first = std::mem::replace(&mut is_empty, false);
             if self.output == Format::Json {
                 return print(&format!("{}\n{}", if is_first { "[" } else { "," }, json!(change)));
             }
+
             let Change { time, revision, event, name, restored_revision } = change;
-            let restored = || {
-                format!("(the cluster started from the backup of revision {})", restored_revision.unwrap_or_default())
+            let object = match name {
+                Some(name) => name.to_string(),
+                None => format!(
+                    "(the cluster started from the backup of revision {})",
+                    restored_revision.unwrap_or_default()
+                ),
             };
             let heading = if is_first { "TIME                     REVISION  EVENT     OBJECT\n" } else { "" };
-            print(&format!(
-                "{heading}{time:.0}  {revision:11}  {event:8}  {}\n",
-                name.map_or_else(restored, |name| name.to_string())
-            ))
+            print(&format!("{heading}{time:.0}  {revision:11}  {event:8}  {object}\n"))
         };
+
         let since = self.since.clone().map(Selector::At).or(self.revision.map(Selector::Revision));
         history::changes(&site.e2d()?, since, self.deleted, show).await?;
+
         if self.output == Format::Json {
             return print(if is_empty { "[]\n" } else { "\n]\n" });
         }
@@ -177,22 +147,28 @@ pub struct BrowseArgs {
 }
 
 impl SiteCommand for BrowseArgs {
+    const NAME: &str = "browse";
+
     fn site(&self) -> &SiteArgs {
         &self.site
     }
 
     async fn run_on(&self, site: &impl Site) -> Result<()> {
-        let (mut interrupt, mut terminate) = (signal(SignalKind::interrupt())?, signal(SignalKind::terminate())?);
+        let mut interrupt = signal(SignalKind::interrupt())?;
+        let mut terminate = signal(SignalKind::terminate())?;
         let mut hangup = signal(SignalKind::hangup())?;
+
         let serve = async {
             let point = self.point.selector().unwrap_or(Selector::At("now".into()));
             let mut browser = Browser::start(site, &point, &self.bin_dir).await?;
-            let (revision, kubeconfig) = (browser.revision, browser.kubeconfig());
+            let revision = browser.revision;
+            let kubeconfig = browser.kubeconfig();
             print(&format!(
                 "Serving revision {revision} read-only (Ctrl-C to stop). In another shell, run:\n  export KUBECONFIG='{kubeconfig}'\n"
             ))?;
             browser.serve().await
         };
+
         tokio::select! {
             result = Box::pin(serve) => result,
             _ = interrupt.recv() => Ok(()),
@@ -210,12 +186,15 @@ impl SiteCommand for BrowseArgs {
     previews. To finish an interrupted undo, run it again.\n\n\
     It changes no object that exists, with one exception: if an unfinished deletion would destroy a disk, --yes first \
     sets the volume's reclaim policy to Retain.\n\n\
-    Examples:\n  control-plane undo namespace/shop\n  control-plane undo deployment/web -n shop --yes"
+    Examples:\n  control-plane undo namespace shop --dry-run\n  control-plane undo deployment/web -n shop --yes"
 )]
+#[expect(clippy::struct_excessive_bools, reason = "independent flags")]
 pub struct UndoArgs {
     /// Deleted object, such as namespace/shop or crd/widgets.example.com
-    #[arg(value_name = "KIND/NAME", value_parser = one_object)]
+    #[arg(value_name = "KIND[/NAME]")]
     object: Pattern,
+    /// Name of the object, if the first argument is only its kind
+    name: Option<String>,
     /// Namespace of the object
     #[arg(long, short, default_value = "default")]
     namespace: String,
@@ -230,23 +209,46 @@ pub struct UndoArgs {
     /// Confirm that the disk of this deleted volume exists, if it is not on EBS; repeatable
     #[arg(long, value_name = "VOLUME")]
     disk_exists: Vec<String>,
+    /// Preview without changing anything (the default)
+    #[arg(dry_run_flag())]
+    dry_run: bool,
     /// Write the objects
-    #[arg(long, short)]
+    #[arg(yes_flag())]
     yes: bool,
-    /// Output format
-    #[arg(long, short, value_name = "FORMAT", value_enum, default_value_t)]
+    #[arg(output_flag())]
     output: Format,
     #[command(flatten)]
     site: SiteArgs,
 }
 
-fn one_object(text: &str) -> Result<Pattern, &'static str> {
-    Some(text.parse::<Pattern>()?)
-        .filter(|pattern| pattern.name.is_some())
-        .ok_or("expected KIND/NAME, such as namespace/shop")
+impl UndoArgs {
+    pub(super) fn execute(mut self) -> Result<(), Failure> {
+        set_name(&mut self.object, self.name.take())?;
+        if self.object.name.is_none() {
+            return Err(usage(EXPECTED_OBJECT));
+        }
+
+        if self.dry_run {
+            self.yes = false;
+        }
+        self.run()
+    }
+}
+
+/// Reads `KIND NAME` as `KIND/NAME`, like kubectl.
+fn set_name(object: &mut Pattern, name: Option<String>) -> Result<(), Failure> {
+    let Some(name) = name else { return Ok(()) };
+    if object.name.is_some() || name.is_empty() || name.contains('/') {
+        return Err(usage(EXPECTED_OBJECT));
+    }
+
+    object.name = Some(name);
+    Ok(())
 }
 
 impl SiteCommand for UndoArgs {
+    const NAME: &str = "undo";
+
     fn site(&self) -> &SiteArgs {
         &self.site
     }
@@ -296,14 +298,16 @@ impl SiteCommand for UndoArgs {
         }
         print(&format!("{}{}: {}\n", table.text(), undo.target(), undo.lifetime)).and(outcome)?;
 
-        let (count, revision) = (undo.verdicts().values().filter(|verdict| verdict.is_write()).count(), undo.revision);
+        let count = undo.verdicts().values().filter(|verdict| verdict.is_write()).count();
+        let revision = undo.revision;
+        let confirmation = if self.dry_run { "--yes instead of --dry-run" } else { "--yes" };
         let objects = format!("{count} {} from revision {revision}", if count == 1 { "object" } else { "objects" });
         print(&match (count, self.yes) {
             (0, _) => format!("There is nothing to restore from revision {revision}.\n"),
             (_, true) => format!("Restored {objects}, bypassing admission.\n"),
             (_, false) => format!(
                 "This would restore {objects}. It bypasses admission: webhooks, policies and quotas do not apply.\n\
-                 Nothing was changed. To restore, run the command again with --yes.\n"
+                 Nothing was changed. To restore, run the command again with {confirmation}.\n"
             ),
         })
     }

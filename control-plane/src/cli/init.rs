@@ -1,12 +1,13 @@
 //! `control-plane init`: writes a starter cluster file.
 
-use super::config::cluster_file_failure;
+use super::cluster_file::cluster_file_failure;
 use super::template::failure;
 use crate::cluster::{self, versions};
 use crate::code::Code;
 use camino::Utf8PathBuf;
 use clap::Args;
 use e2d_support::durable;
+use e2d_terminal::conventions::Flags as _;
 use e2d_terminal::exit::Failure;
 use e2d_terminal::output;
 use ipnet::{IpNet, Ipv4Net};
@@ -38,7 +39,7 @@ const WEB_IDENTITY: &str = "
     control-plane init --cluster prod --region eu-west-1 --subnet-ids subnet-0a,subnet-0b,subnet-0c")]
 pub struct InitArgs {
     /// Path of the cluster file to write
-    #[arg(long, value_name = "FILE", default_value = "clusters.yaml")]
+    #[arg(file_flag(), default_value = "clusters.yaml")]
     file: Utf8PathBuf,
     /// Name of the cluster and its environment
     #[arg(long, value_name = "NAME", default_value = "dev", alias = "name")]
@@ -110,11 +111,13 @@ impl InitArgs {
         } else {
             (format!("{SUBNETS} {}", json!(self.subnet_ids)), "{scheme: internal}")
         };
+
         // A file for controllers alone renders offline with `installer` and `template --facts`: it has a pinned version
         // and no issuer.
         let is_complete = !self.allow.is_empty();
         // The issuer is served by CloudFront, which the other partitions lack.
         let has_issuer = is_complete && control_plane_stack::partition(&self.region) == "aws";
+
         format!(
             include_str!("init.yaml.in"),
             name = json!(self.cluster),

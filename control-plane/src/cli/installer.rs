@@ -1,7 +1,6 @@
 //! `control-plane installer`: writes the install script and its inputs, for an image build or a worker.
 
-use super::boot::select_cluster;
-use super::config::{read_cluster_file, warn};
+use super::cluster_file::{read_cluster_file, select_cluster, warn};
 use crate::cluster::{Cluster, ClusterFile};
 use crate::code::Code;
 use crate::deploy::package::Package;
@@ -10,6 +9,7 @@ use camino::Utf8PathBuf;
 use clap::Args;
 use control_plane_aws::Aws;
 use control_plane_stack::components::{self, Architecture, Download, INSTALL_SCRIPT, Role};
+use e2d_terminal::conventions::Flags as _;
 use e2d_terminal::exit::{Exit, Failure};
 use e2d_terminal::output;
 use std::collections::BTreeMap;
@@ -29,7 +29,7 @@ pub struct InstallerArgs {
     #[arg(value_name = "DIR")]
     directory: Utf8PathBuf,
     /// Path to the cluster file
-    #[arg(long, value_name = "FILE", default_value = "clusters.yaml")]
+    #[arg(file_flag(), default_value = "clusters.yaml")]
     file: Utf8PathBuf,
     /// Cluster name; required if the file defines several
     #[arg(long, value_name = "NAME")]
@@ -58,9 +58,11 @@ impl InstallerArgs {
             );
             warn(&self.file, &[warning]);
         }
+
         let role = if self.worker { Role::Worker } else { Role::Controller };
         let architecture = if self.arm64 { Architecture::Arm64 } else { Architecture::Amd64 };
         let package = Package::assemble(self.package.as_deref(), architecture)?;
+
         let mut downloads = cluster.downloads.clone();
         downloads.extend(published_downloads(&file, cluster, architecture, role)?);
         let components =
@@ -83,6 +85,7 @@ impl InstallerArgs {
             fs_err::write(&path, text).map_err(Failure::failed)?;
             fs_err::set_permissions(path, Permissions::from_mode(mode)).map_err(Failure::failed)?;
         }
+
         output::note(&format!("wrote {directory}. Next: copy it to the machine, and run its install.sh as root"));
         Ok(())
     }

@@ -3,7 +3,7 @@
 mod values;
 
 use super::boot::{self, DEFAULT_MACHINE_FILE};
-use super::config::read_cluster_file;
+use super::cluster_file::{read_cluster_file, select_cluster};
 use super::secret_store::SecretStoreLocation;
 use crate::cluster::ClusterFile;
 use crate::cluster::machine::Machine;
@@ -15,6 +15,7 @@ use crate::node::token::Token;
 use camino::{Utf8Path, Utf8PathBuf};
 use clap::Args;
 use e2d_pki::Certificate;
+use e2d_terminal::conventions::Flags as _;
 use e2d_terminal::exit::{Exit, Failure};
 use e2d_terminal::output;
 use rustls_pki_types::CertificateDer;
@@ -32,7 +33,7 @@ const TOKEN_VARIABLE: &str = "CONTROL_PLANE_JOIN_TOKEN";
     control-plane join --secrets ssm:/PATH --role-arn arn:aws:iam::123456789012:role/bootstrap")]
 pub struct JoinArgs {
     /// Path to the cluster file
-    #[arg(long, value_name = "FILE", default_value = "/etc/kubernetes/clusters.yaml")]
+    #[arg(file_flag(), default_value = "/etc/kubernetes/clusters.yaml")]
     file: Utf8PathBuf,
     /// Cluster name; required if the file defines several
     #[arg(long, value_name = "NAME")]
@@ -56,7 +57,7 @@ pub struct JoinArgs {
     /// Authenticate by assuming the cluster's node bootstrap IAM role
     #[arg(long, value_name = "ARN", conflicts_with = "token_file", value_parser = values::role_arn)]
     role_arn: Option<String>,
-    /// Group in the Node name k8s-agents-GROUP-INSTANCE, used when there is no machine file
+    /// Node group in the Node name k8s-agents-GROUP-INSTANCE, used when there is no machine file
     #[arg(long, value_name = "GROUP", default_value = "default", conflicts_with = "machine")]
     node_group: String,
     /// Label to register the Node with; repeatable
@@ -75,8 +76,8 @@ pub struct JoinArgs {
     #[arg(long, value_name = "DIR", default_value = "/")]
     root: Utf8PathBuf,
     /// Print the changes without applying them
-    #[arg(long)]
-    plan: bool,
+    #[arg(dry_run_flag(), alias = "plan")]
+    dry_run: bool,
 }
 
 impl JoinArgs {
@@ -84,23 +85,27 @@ impl JoinArgs {
         let runtime = super::runtime()?;
         let file = read_cluster_file(&self.file)?;
         let worker = runtime.block_on(self.worker(&file))?;
+
         let problems = worker.problems();
         if !problems.is_empty() {
             let hint = "check the flags, the machine file and the cluster file; nothing was changed";
             return Err(invalid(Code::InvalidWorkerConfig, problems.join("; "), hint));
         }
-        let join = Join { worker: &worker, root: &self.root, is_dry_run: self.plan, timeout: self.timeout };
+
+        let join = Join { worker: &worker, root: &self.root, is_dry_run: self.dry_run, timeout: self.timeout };
         let mut changes = Vec::new();
         let outcome = runtime.block_on(join.run(&mut changes));
+
         let mut lines: Vec<String> = changes.iter().map(ToString::to_string).collect();
         if outcome.is_ok() {
             let agent = Spec::worker(&file, &worker);
-            lines.extend(runtime.block_on(datadog::setup(agent.as_ref(), &self.root, self.plan)));
+            lines.extend(runtime.block_on(datadog::setup(agent.as_ref(), &self.root, self.dry_run)));
             if self.root == "/" {
                 runtime.block_on(crate::node::host_dns::warn_if_bypassed());
             }
         }
-        let heading = if self.plan { "WOULD CHANGE" } else { "CHANGED" };
+
+        let heading = if self.dry_run { "WOULD CHANGE" } else { "CHANGED" };
         if !lines.is_empty() {
             output::print(&format!("{heading}\n{}\n", lines.join("\n")))?;
         } else if outcome.is_ok() {
@@ -110,12 +115,14 @@ impl JoinArgs {
     }
 
     async fn worker(&self, file: &ClusterFile) -> Result<Worker, Failure> {
-        let (cluster_name, cluster) = boot::select_cluster(&self.file, file, self.cluster.as_deref())?;
+        let (cluster_name, cluster) = select_cluster(&self.file, file, self.cluster.as_deref())?;
         let endpoint = || Some(format!("https://{}:{}", file.endpoint(cluster)?, cluster.api_port));
         let server = self.server.clone().or_else(endpoint).ok_or_else(|| {
             invalid(Code::ApiEndpointUnknown, format!("cluster {cluster_name} has no DNS endpoint"), "pass --server")
         })?;
-        let (credential, ca) = (self.credential()?, self.ca().await?);
+
+        let credential = self.credential()?;
+        let ca = self.ca().await?;
         let (machine, max_pods) = self.machine(file).await?;
         Ok(Worker {
             credential,

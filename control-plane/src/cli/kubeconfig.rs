@@ -1,7 +1,6 @@
 //! `control-plane kubeconfig`: writes a kubeconfig, or merges a cluster into an existing one.
 
-use super::boot::select_cluster;
-use super::config::read_cluster_file;
+use super::cluster_file::{read_cluster_file, select_cluster};
 use super::failed;
 use super::secret_store::SecretStoreLocation;
 use crate::cluster::{Cluster, ClusterFile};
@@ -12,6 +11,7 @@ use crate::node::controller::SharedSecrets;
 use anyhow::anyhow;
 use camino::{Utf8Path, Utf8PathBuf};
 use clap::Args;
+use e2d_terminal::conventions::Flags as _;
 use e2d_terminal::exit::{Exit, Failure};
 use e2d_terminal::output;
 use std::net::Ipv4Addr;
@@ -23,22 +23,22 @@ use std::net::Ipv4Addr;
     Rerunning the command keeps the certificate until the last quarter of its lifetime, then reissues it with a new key.\n\n\
     With --aws the file contains no credentials and can be shared. Each user needs aws-iam-authenticator and an IAM \
     identity that is mapped in the cluster.\n\n\
-    Examples:\n  control-plane kubeconfig --output admin.yaml\n  \
-    control-plane kubeconfig --secrets ./secrets --output admin.yaml\n  \
-    control-plane kubeconfig --secrets ./secrets --aws --role arn:aws:iam::123456789012:role/admins --output shared.yaml"
+    Examples:\n  control-plane kubeconfig --kubeconfig admin.yaml\n  \
+    control-plane kubeconfig --secrets ./secrets --kubeconfig admin.yaml\n  \
+    control-plane kubeconfig --secrets ./secrets --aws --role arn:aws:iam::123456789012:role/admins --kubeconfig shared.yaml"
 )]
 pub struct KubeconfigArgs {
     /// Secret store: a directory (such as /etc/kubernetes on a controller), `ssm:/PATH`, or `ssm:` for that of the deployed cluster
     #[arg(long, value_name = "STORE", default_value = "ssm:")]
     pub secrets: SecretStoreLocation,
     /// File to write; entries for other clusters are kept
-    #[arg(long, value_name = "FILE", default_value = "kubeconfig")]
+    #[arg(long = "kubeconfig", alias = "output", value_name = "FILE", default_value = "kubeconfig")]
     pub output: Utf8PathBuf,
     /// API server URL [default: the cluster's DNS name and API port, or a controller's address if only that works here]
     #[arg(long, value_name = "URL")]
     pub server: Option<String>,
     /// Path to the cluster file
-    #[arg(long, value_name = "FILE", default_value = "clusters.yaml")]
+    #[arg(file_flag(), default_value = "clusters.yaml")]
     pub file: Utf8PathBuf,
     /// Cluster name; required if the file defines several
     #[arg(long, value_name = "NAME")]
@@ -58,14 +58,15 @@ impl KubeconfigArgs {
     pub(super) fn execute(self) -> Result<(), Failure> {
         let file = read_cluster_file(&self.file)?;
         let (name, cluster) = select_cluster(&self.file, &file, self.cluster.as_deref())?;
-        let default_server =
-            || file.endpoint(cluster).map(|endpoint| format!("https://{endpoint}:{}", cluster.api_port));
         if self.aws && !cluster.enable_iam_authenticator {
             let error = anyhow!("IAM authentication is disabled for cluster {name}");
             let hint = "set `enable_iam_authenticator: true` and rerun `control-plane boot` on each controller";
             let failure = Failure::boxed(Exit::Failed, error.into(), Some(hint.into()));
             return Err(failure.reason(Code::IamAuthenticatorDisabled));
         }
+
+        let default_server =
+            || file.endpoint(cluster).map(|endpoint| format!("https://{endpoint}:{}", cluster.api_port));
         let server = self.server.clone().or_else(default_server).ok_or_else(|| {
             let error = anyhow!("cluster {name} has no public DNS name");
             Failure::boxed(Exit::Usage, error.into(), Some("pass --server https://ADDRESS:PORT".into()))
@@ -73,11 +74,13 @@ impl KubeconfigArgs {
         })?;
         let tls_server_name = is_public_address(&server).then_some(SERVER_NAME);
         let mut endpoint = Endpoint { file: &file, cluster, name: &name, server, tls_server_name };
+
         let runtime = super::runtime()?;
         let secrets = runtime.block_on(Box::pin(self.look_up(&mut endpoint)));
         // Dropping the runtime would wait for a stuck DNS lookup.
         runtime.shutdown_background();
         let secrets = secrets?;
+
         let text = if self.aws {
             require_new(&self.output).map_err(failed)?;
             endpoint.iam(&secrets.get(CA_BUNDLE), self.role.as_deref(), self.profile.as_deref())
@@ -127,7 +130,7 @@ fn require_new(path: &Utf8Path) -> anyhow::Result<()> {
     }
     let message =
         format!("{path} already exists and may contain private keys; --aws writes a separate, shareable file");
-    Err(Code::KubeconfigExists.error(message).hint("choose another file with --output, or delete this one").into())
+    Err(Code::KubeconfigExists.error(message).hint("choose another file with --kubeconfig, or delete this one").into())
 }
 
 #[cfg(test)]

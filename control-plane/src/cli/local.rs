@@ -2,16 +2,19 @@
 
 use super::backups::{RestoreOptions, SnapshotOptions};
 use super::failed;
+use super::site::default_directory;
 use crate::local::state_dir::{ClusterStatus, Options, STATUS_FILE, StateDir};
 use crate::local::{commands, session, supervisor};
 use camino::Utf8PathBuf;
 use clap::{Args, Subcommand};
+use e2d_terminal::conventions::Flags as _;
 use e2d_terminal::exit::Failure;
 use e2d_terminal::output::{self, Format, Table};
 
 /// Arguments of `local`.
 #[derive(Debug, Args)]
-#[command(after_help = "Examples:\n  control-plane local up --controllers 3\n  \
+#[command(after_help = "To work with its backups, pass --local to snapshot, history, browse, undo or restore.\n\n\
+    Examples:\n  control-plane local up --controllers 3\n  \
     export KUBECONFIG=$(control-plane local kubeconfig)\n  control-plane addons apply\n  control-plane local kill 2\n  \
     control-plane local down")]
 pub struct LocalArgs {
@@ -26,29 +29,35 @@ pub struct LocalArgs {
 #[derive(Debug, Subcommand)]
 pub enum LocalVerb {
     /// Start the control plane and wait until it is ready
+    #[command(after_help = "Example:\n  control-plane local up --controllers 3")]
     Up(UpArgs),
     /// Show the state of each controller's components
+    #[command(after_help = "Example:\n  control-plane local status")]
     Status(StatusArgs),
     /// Write the admin kubeconfig and print its path
+    #[command(after_help = "Example:\n  export KUBECONFIG=$(control-plane local kubeconfig)")]
     Kubeconfig,
     /// Simulate a machine failure: kill a controller and delete its disk; it is replaced automatically
+    #[command(after_help = "Example:\n  control-plane local kill 2")]
     Kill {
         /// Controller number, as shown by `control-plane local status`
         #[arg(value_name = "N")]
         number: u8,
     },
     /// Save a final snapshot, stop all controllers and delete their disks
+    #[command(after_help = "Example:\n  control-plane local pause")]
     Pause,
     /// Start a paused or stopped control plane with its previous options and data
+    #[command(after_help = "Example:\n  control-plane local resume")]
     Resume,
-    /// Save an etcd snapshot, or list the snapshots
-    #[command(after_help = "Examples:\n  control-plane local snapshot\n  control-plane local snapshot list")]
+    /// Same as `control-plane snapshot --local`
+    #[command(hide = true)]
     Snapshot(SnapshotOptions),
-    /// Restore the control plane to an earlier time
-    #[command(after_help = "Examples:\n  control-plane local restore --at '10 minutes ago' --dry-run\n  \
-        control-plane local restore 4f2a91 --yes")]
+    /// Same as `control-plane restore --local`
+    #[command(hide = true)]
     Restore(RestoreOptions),
     /// Stop the control plane, keeping its data for the next start
+    #[command(after_help = "Example:\n  control-plane local down")]
     Down {
         /// Delete the state directory, including all data, backups and secrets
         #[arg(long)]
@@ -72,22 +81,22 @@ pub struct UpArgs {
     #[arg(long = "bin-dir", alias = "programs", value_name = "DIR")]
     pub programs: Vec<Utf8PathBuf>,
     /// Path to a cluster file, whose first cluster is used [default: a built-in cluster named `local`]
-    #[arg(long, value_name = "FILE")]
+    #[arg(file_flag())]
     pub file: Option<Utf8PathBuf>,
 }
 
 /// Arguments of `local status`.
 #[derive(Debug, Args)]
 pub struct StatusArgs {
-    /// Output format
-    #[arg(long, short, value_name = "FORMAT", value_enum, default_value_t)]
+    #[arg(output_flag())]
     pub output: Format,
 }
 
 impl LocalArgs {
     pub(super) fn execute(self) -> Result<(), Failure> {
-        let state_dir =
-            StateDir(camino::absolute_utf8(self.folder.unwrap_or_else(default_directory)).map_err(Failure::failed)?);
+        let directory = self.folder.unwrap_or_else(default_directory);
+        let state_dir = StateDir(camino::absolute_utf8(directory).map_err(Failure::failed)?);
+
         let outcome = match self.verb {
             LocalVerb::Up(args) => args.setting().and_then(|setting| commands::up(&state_dir, Some(&setting))),
             LocalVerb::Status(args) => return args.execute(&state_dir),
@@ -116,13 +125,6 @@ impl LocalArgs {
     }
 }
 
-/// The state directory to use without `--state-dir`.
-pub(super) fn default_directory() -> Utf8PathBuf {
-    let env_path = |name: &str| std::env::var(name).ok().filter(|value| !value.is_empty()).map(Utf8PathBuf::from);
-    let state = env_path("XDG_STATE_HOME").or_else(|| env_path("HOME").map(|home| home.join(".local/state")));
-    state.unwrap_or_default().join("control-plane")
-}
-
 impl UpArgs {
     fn setting(self) -> anyhow::Result<Options> {
         let absolute = |path: Utf8PathBuf| camino::absolute_utf8(path);
@@ -138,17 +140,22 @@ impl UpArgs {
 impl StatusArgs {
     fn execute(&self, state_dir: &StateDir) -> Result<(), Failure> {
         let is_running = commands::is_running(state_dir).map_err(failed)?;
-        let status: Option<ClusterStatus> = state_dir.read(STATUS_FILE).map_err(Failure::failed)?;
-        let status = status.filter(|_| is_running).unwrap_or_default();
+        let saved: Option<ClusterStatus> = state_dir.read(STATUS_FILE).map_err(Failure::failed)?;
+        let status = match saved {
+            Some(status) if is_running => status,
+            _ => ClusterStatus::default(),
+        };
         if self.output == Format::Json {
             return output::print(&output::json(&status)?);
         }
+
         let mut table = Table::new(&["CONTROLLER", "ADDRESS", "COMPONENT", "STATE", "PID", "RESTARTS", "MEMORY"]);
         for controller in &status.controllers {
             let head = [controller.number.to_string(), controller.address.to_string()];
             if let Some(error) = &controller.trouble {
                 table.row(head.clone().into_iter().chain(["-".into(), error.clone()]));
             }
+
             for component in &controller.programs {
                 let state = match (component.is_ready, component.pid) {
                     (true, _) => "ready",

@@ -1,5 +1,6 @@
 //! `control-plane roll`, `pause` and `resume`.
 
+use super::print;
 use super::target::{Confirm, TargetArgs, timeout};
 use crate::code::Code;
 use crate::deploy::cloudformation::{Layer, StackClient};
@@ -9,9 +10,9 @@ use crate::deploy::maintenance::{
 };
 use crate::deploy::operation::{Lock, Record};
 use crate::deploy::{replica, signing_key};
-use crate::error::Reported;
 use anyhow::Result;
 use clap::Args;
+use e2d_terminal::conventions::Flags as _;
 use e2d_terminal::exit::{Exit, Failure};
 use e2d_terminal::output::{self, Table};
 use std::time::Duration;
@@ -38,7 +39,7 @@ pub struct RollArgs {
     #[command(flatten)]
     confirm: Confirm,
     /// Print the plan and check the preconditions without changing anything
-    #[arg(long)]
+    #[arg(dry_run_flag())]
     dry_run: bool,
     /// Also replace instances that are up to date
     #[arg(long)]
@@ -70,7 +71,7 @@ pub struct PauseArgs {
     #[command(flatten)]
     confirm: Confirm,
     /// Print the groups that would be scaled to zero without changing anything
-    #[arg(long)]
+    #[arg(dry_run_flag())]
     dry_run: bool,
     /// Pause even if a lifecycle rule of the bucket can expire or archive the backups
     #[arg(long)]
@@ -79,8 +80,8 @@ pub struct PauseArgs {
 
 /// Arguments of `resume`.
 #[derive(Debug, Args)]
-#[command(after_help = "Starts the controllers, waits for the API, and restores the sizes of the agent groups. Then \
-    waits until the workers of the node groups are ready. Also cancels an unfinished pause.\n\nExample:\n  control-plane resume")]
+#[command(after_help = "Starts the controllers, waits for the API, and restores the sizes of the node groups. Then \
+    waits until the workers of those in `node_groups` are ready. Also cancels an unfinished pause.\n\nExample:\n  control-plane resume")]
 pub struct ResumeArgs {
     #[command(flatten)]
     common: Common,
@@ -88,7 +89,7 @@ pub struct ResumeArgs {
     #[arg(long)]
     force: bool,
     /// Accepted for scripts that pass it to every command.
-    #[arg(long = "yes", short = 'y', hide = true)]
+    #[arg(yes_flag(), hide = true)]
     _yes: bool,
 }
 
@@ -105,22 +106,21 @@ impl RollArgs {
         };
         let options = RollOptions { force: self.force, disable_eviction: self.disable_eviction, scope };
         let task = Task::Roll { options, soak: self.soak };
+
         let (world, mut record) = observe(&self.common.load(target).await?).await?;
         check_node_groups(&world, &self.node_groups)?;
         let blocker = task.preflight(&world, &record)?;
-        let (controllers, workers) =
-            (roll_order(&world, &record, options), workers_to_replace(&world, &record, options));
+        let controllers = roll_order(&world, &record, options);
+        let workers = workers_to_replace(&world, &record, options);
+
         if !controllers.is_empty() {
             signing_key::check(target).await?;
             // New controllers may encrypt Secrets with a rotated key, without which the replica is unreadable.
-            if !self.dry_run
-                && let Err(error) =
-                    Box::pin(replica::sync_secrets(&target.aws, &target.names.secrets_path(), &target.secret_store()))
-                        .await
-            {
-                output::note(&replica::sync_warning(&error));
+            if !self.dry_run {
+                sync_replica_secrets(target).await;
             }
         }
+
         let has_instances = !controllers.is_empty() || !workers.is_empty();
         if has_instances {
             print(&roll_plan(&world, &record, &controllers, &workers))?;
@@ -128,20 +128,24 @@ impl RollArgs {
         if !controllers.is_empty() && world.controllers.len() == 1 {
             output::note("the API will be unavailable until the only controller has been replaced");
         }
+
         // Even a node group without workers may have to be moved to its new launch template version.
         let is_held = world.node_groups.iter().any(|node_group| node_group.is_held && scope.has(node_group));
-        if has_instances || is_held || record.roll.is_some() || blocker.is_some() {
+        let has_work = has_instances || is_held || record.roll.is_some() || blocker.is_some();
+        if has_work {
             if self.dry_run {
                 if !has_instances {
                     print("no instances need replacing, but the roll is not complete; run `control-plane roll`\n")?;
                 }
                 return blocker.map_or(Ok(()), |problem| Err(problem.into()));
             }
+
             if has_instances {
                 self.confirm.ask(&format!("Replace these instances of {}?", target.describe()))?;
             }
             record = self.common.execute(target, "roll", task).await?;
         }
+
         if record.roll.is_some() {
             output::note("an earlier roll of other instances has not finished; run `control-plane roll`");
         }
@@ -150,6 +154,14 @@ impl RollArgs {
             "all {selection} of cluster {} run the configuration of the last `control-plane up`\n",
             target.name
         ))
+    }
+}
+
+/// Copies the secrets to the replica. A failure is only a warning.
+async fn sync_replica_secrets(target: &Target) {
+    let path = target.names.secrets_path();
+    if let Err(error) = Box::pin(replica::sync_secrets(&target.aws, &path, &target.secret_store())).await {
+        output::note(&replica::sync_warning(&error));
     }
 }
 
@@ -170,6 +182,7 @@ impl PauseArgs {
         self.common.target.run(async |target| {
             let (world, record) = observe(&Deployed::load(&target).await?).await?;
             let blocker = task.preflight(&world, &record)?;
+
             let mut table = Table::new(&["GROUP TO STOP", "SIZE"]);
             for group in world.agents.iter().chain(&world.groups()) {
                 table.row([group.name.clone(), group.size.to_string()]);
@@ -178,6 +191,7 @@ impl PauseArgs {
             if self.dry_run {
                 return blocker.map_or(Ok(()), |problem| Err(problem.into()));
             }
+
             self.confirm.ask(&format!("Stop all workloads and instances of {}?", target.describe()))?;
             let snapshot = self.common.execute(&target, "pause", task).await?.pause.and_then(|pause| pause.snapshot);
             let saved = snapshot.map(|one| format!(" at revision {}\nfinal snapshot: {}", one.revision, one.id));
@@ -271,8 +285,4 @@ fn controller_table(world: &World, record: &Record, order: &[&Controller]) -> St
         table.row([controller.zone.clone(), instance, format!("{running} -> {}", world.target_version), reason.into()]);
     }
     table.text()
-}
-
-fn print(text: &str) -> Result<()> {
-    Ok(output::print(text).map_err(Reported)?)
 }

@@ -1,6 +1,6 @@
 //! `control-plane outputs`: prints a deployed cluster's outputs under the Pulumi module's names.
 
-use super::target::TargetArgs;
+use super::target::{FormatArgs, TargetArgs};
 use crate::deploy::deployed::Deployed;
 use crate::deploy::discovery;
 use crate::deploy::kubeconfig::CA_BUNDLE;
@@ -13,18 +13,16 @@ use serde_json::{Value, json};
 
 /// Arguments of `outputs`.
 #[derive(Debug, Args)]
-#[command(
-    after_help = "Examples:\n  control-plane outputs --json | jq -r '.\"k8s-controllers\"[0].iam_kubeconfig'\n  \
-    control-plane outputs --facts > facts.json"
-)]
+#[command(after_help = "The JSON has the layout of `pulumi stack output --json`, and includes the IAM kubeconfig.\n\n\
+    Examples:\n  control-plane outputs --output json | jq -r '.\"k8s-controllers\"[0].iam_kubeconfig'\n  \
+    control-plane outputs --facts > facts.json")]
 pub struct OutputsArgs {
     #[command(flatten)]
     target: TargetArgs,
-    /// Print JSON in the layout of `pulumi stack output --json`, including the IAM kubeconfig
+    #[command(flatten)]
+    format: FormatArgs,
+    /// Include an admin kubeconfig with a newly issued private key (with --output json)
     #[arg(long)]
-    json: bool,
-    /// Include an admin kubeconfig with a newly issued private key
-    #[arg(long, requires = "json")]
     show_secrets: bool,
     /// Print the facts file for `control-plane addons` instead
     #[arg(long, conflicts_with = "json")]
@@ -33,10 +31,16 @@ pub struct OutputsArgs {
 
 impl OutputsArgs {
     pub(super) fn run(self) -> Result<(), Failure> {
+        let is_table = !self.format.is_json() && !self.facts;
+        if self.show_secrets && is_table {
+            return Err(super::usage("--show-secrets requires --output json"));
+        }
+
         let value = self.target.run(async |target| self.collect(&Deployed::load(&target).await?).await)?;
-        if self.json || self.facts {
+        if !is_table {
             return output::print(&output::json(&value)?);
         }
+
         let mut table = Table::new(&["OUTPUT", "VALUE"]);
         add_rows(&mut table, "", &value);
         output::print(&table.text())
@@ -47,18 +51,23 @@ impl OutputsArgs {
         if self.facts {
             return Ok(json!(discovery::addon_facts(deployed).await?));
         }
+
         let mut value = json!(outputs);
         if let Value::Object(features) = json!(deployed.features) {
-            features.into_iter().for_each(|(name, output)| value[name] = output);
+            for (name, output) in features {
+                value[name] = output;
+            }
         }
-        if !self.json {
+        if !self.format.is_json() {
             return Ok(value);
         }
+
         let endpoint = deployed.endpoint();
         let ca = target.aws.parameter(&format!("{}/{CA_BUNDLE}", target.names.secrets_path())).await?;
         let ca = ca.ok_or_else(|| SecretReadError::NoSecret(CA_BUNDLE.into()))?;
         let iam = endpoint.iam(&ca, Some(&outputs.admin_role_arn), None)?;
         value["iam_kubeconfig"] = json!(target.cluster.enable_iam_authenticator.then_some(iam.as_str()));
+
         value["admin_kubeconfig"] = if self.show_secrets {
             endpoint.admin(&target.secrets().await?, None)?.as_str().into()
         } else {

@@ -10,6 +10,7 @@ use clap::Args;
 use control_plane_stack::{
     Config, Error, Template, backups_template, cluster_template_with, issuer_template, key_template,
 };
+use e2d_terminal::conventions::Flags as _;
 use e2d_terminal::exit::Failure;
 use e2d_terminal::output::{self, Format, Table};
 use serde_json::{Map, json};
@@ -23,8 +24,7 @@ pub struct PreviewArgs {
     /// Show what a first `up` would create, without contacting AWS
     #[arg(long, conflicts_with = "output")]
     offline: bool,
-    /// Output format
-    #[arg(long, short, value_name = "FORMAT", value_enum, default_value_t)]
+    #[arg(output_flag())]
     output: Format,
 }
 
@@ -33,16 +33,19 @@ impl PreviewArgs {
         if !self.offline {
             return self.plan.run(self.output);
         }
+
         let (file, cluster) = self.plan.target.read()?;
         let (config, templates) = render_stacks(&file, &cluster).map_err(failure)?;
         let addons = render_addons(&file, &cluster).map_err(addon_failure)?;
         let Config { names, controller_count, instance_type, root_volume_gib, kubernetes_version, .. } = &config;
+
         let mut resources = Table::new(&["STACK", "RESOURCE TYPE", "COUNT"]);
         for (layer, template) in &templates {
             for (kind, count) in count_resources(template) {
                 resources.row([layer.stack(names), kind, count.to_string()]);
             }
         }
+
         let mut installed: BTreeSet<String> = addons.objects.into_iter().map(|object| object.addon).collect();
         installed.extend(addons.charts.iter().map(|chart| format!("{} (Helm chart)", chart.name)));
         let mut summary = Table::new(&["Cluster:", &format!("{} in {}", names.cluster, names.region)]);
@@ -55,6 +58,7 @@ impl PreviewArgs {
         ] {
             summary.row([label.into(), value]);
         }
+
         output::print(&format!("{}\n{}", summary.wrapped(), resources.text()))?;
         output::note(
             "nothing was looked up in AWS; this assumes private subnets outside the default VPC, and no hosted zone unless the file names one. \

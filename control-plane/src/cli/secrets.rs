@@ -1,17 +1,16 @@
 //! `control-plane secrets`: generates the secrets that all controllers share, or copies them between stores.
 
-use super::boot::select_cluster;
-use super::config::read_cluster_file;
+use super::cluster_file::{read_cluster_file, select_cluster};
 use super::secret_store::SecretStoreLocation;
 use crate::code::Code;
 use crate::deploy::replica;
 use crate::support::pool_key;
 use camino::Utf8PathBuf;
 use clap::Args;
-use clap::error::ErrorKind;
 use control_plane_aws::{Aws, Parameters};
 use e2d_pki::cluster::secrets::{self, ClusterIdentity, SecretsError};
 use e2d_pki::secret_store::SecretStore;
+use e2d_terminal::conventions::Flags as _;
 use e2d_terminal::exit::Failure;
 use e2d_terminal::output::{self, Table};
 use jiff::Timestamp;
@@ -38,7 +37,7 @@ pub struct SecretsArgs {
     #[arg(long, value_name = "KEY")]
     pub kms_key: Option<String>,
     /// Path to the cluster file
-    #[arg(long, value_name = "FILE", default_value = "clusters.yaml")]
+    #[arg(file_flag(), default_value = "clusters.yaml")]
     pub file: Utf8PathBuf,
     /// Cluster name; required if the file defines several
     #[arg(long, value_name = "NAME")]
@@ -80,8 +79,7 @@ impl SecretsArgs {
             return Ok(results);
         };
         let SecretStoreLocation::Parameters(path) = &self.vault else {
-            let message = "--kms-key requires a store of the form ssm:/PATH\n";
-            return Err(Failure::Usage(clap::Error::raw(ErrorKind::ArgumentConflict, message)));
+            return Err(super::usage("--kms-key requires a store of the form ssm:/PATH"));
         };
         let store = Parameters::connect(path).await.with_key(key);
         let mut results = self.populate(&store).await?;

@@ -1,6 +1,6 @@
 //! `control-plane status`.
 
-use super::target::TargetArgs;
+use super::target::{FormatArgs, TargetArgs};
 use crate::code::Code;
 use crate::deploy::deployed::Deployed;
 use crate::deploy::maintenance::Clients;
@@ -13,13 +13,12 @@ use e2d_terminal::output;
 #[derive(Debug, Args)]
 #[command(after_help = "The state is healthy, degraded, unavailable, rolling, pausing, paused or resuming. \
     A degraded or unavailable cluster is shown as booting if new controllers are the only cause.\n\n\
-    Examples:\n  control-plane status\n  control-plane status --json --check")]
+    Examples:\n  control-plane status\n  control-plane status --output json --check")]
 pub struct StatusArgs {
     #[command(flatten)]
     target: TargetArgs,
-    /// Print JSON
-    #[arg(long)]
-    json: bool,
+    #[command(flatten)]
+    format: FormatArgs,
     /// Exit with 1 unless the cluster is healthy
     #[arg(long)]
     check: bool,
@@ -40,7 +39,8 @@ impl StatusArgs {
             };
             Ok(Status::new(summary, &world, &state.record))
         })?;
-        output::print(&if self.json { output::json(&status)? } else { status.to_string() })?;
+        output::print(&if self.format.is_json() { output::json(&status)? } else { status.to_string() })?;
+
         if !self.check || status.state == "healthy" {
             return Ok(());
         }

@@ -1,7 +1,6 @@
 //! Arguments shared by the commands that operate on a cluster in AWS.
 
-use super::boot::select_cluster;
-use super::config::read_cluster_file;
+use super::cluster_file::{read_cluster_file, select_cluster};
 use super::failed;
 use crate::cluster::{Cluster, ClusterFile};
 use crate::code::Code;
@@ -9,7 +8,9 @@ use crate::deploy::deployed::Target;
 use crate::support::progress;
 use camino::Utf8PathBuf;
 use clap::Args;
+use e2d_terminal::conventions::Flags as _;
 use e2d_terminal::exit::{Exit, Failure};
+use e2d_terminal::output::Format;
 use jiff::SignedDuration;
 use std::io::{self, IsTerminal as _, Write as _};
 use std::time::Duration;
@@ -20,13 +21,12 @@ const DEFAULT_FILE: &str = "clusters.yaml";
 #[derive(Debug, Args)]
 pub(super) struct TargetArgs {
     /// Path to the cluster file
-    #[arg(long, value_name = "FILE", default_value = DEFAULT_FILE)]
+    #[arg(file_flag(), default_value = DEFAULT_FILE)]
     file: Utf8PathBuf,
     /// Cluster name; required if the file defines several
     #[arg(long, value_name = "NAME")]
     cluster: Option<String>,
-    /// Print every event, object and wait on its own line
-    #[arg(long)]
+    #[arg(verbose_flag(), help = super::VERBOSE_HELP, help_heading = None::<&str>)]
     verbose: bool,
 }
 
@@ -63,11 +63,26 @@ impl TargetArgs {
     }
 }
 
+/// `--output`, for the commands that were released with `--json`.
+#[derive(Debug, Args)]
+pub(super) struct FormatArgs {
+    #[arg(output_flag())]
+    output: Format,
+    #[arg(long, hide = true, conflicts_with = "output")]
+    json: bool,
+}
+
+impl FormatArgs {
+    pub(super) fn is_json(&self) -> bool {
+        self.json || self.output == Format::Json
+    }
+}
+
 /// Confirms a disruptive command.
 #[derive(Clone, Copy, Debug, Args)]
 pub(crate) struct Confirm {
     /// Do not ask for confirmation
-    #[arg(long, short = 'y')]
+    #[arg(yes_flag())]
     pub(super) yes: bool,
 }
 

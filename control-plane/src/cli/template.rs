@@ -1,7 +1,6 @@
 //! `control-plane template`: prints a CloudFormation template without contacting AWS.
 
-use super::boot::select_cluster;
-use super::config::read_cluster_file;
+use super::cluster_file::{read_cluster_file, select_cluster};
 use super::installer::published_downloads;
 use crate::cluster::{Cluster, ClusterFile};
 use crate::code::Code;
@@ -12,6 +11,7 @@ use control_plane_stack::components::Role;
 use control_plane_stack::{
     Config, Error, Facts, Features, backups_template, cluster_template_with, issuer_template, key_template,
 };
+use e2d_terminal::conventions::Flags as _;
 use e2d_terminal::exit::{Exit, Failure};
 use e2d_terminal::output;
 
@@ -21,7 +21,7 @@ use e2d_terminal::output;
     control-plane template --facts facts.json > template.json")]
 pub struct TemplateArgs {
     /// Path to the cluster file
-    #[arg(long, value_name = "FILE", default_value = "clusters.yaml")]
+    #[arg(file_flag(), default_value = "clusters.yaml")]
     file: Utf8PathBuf,
     /// Cluster name; required if the file has several
     #[arg(long, value_name = "NAME")]

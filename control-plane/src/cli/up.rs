@@ -1,8 +1,7 @@
 //! `control-plane plan` and `control-plane up`.
 
 use super::addons::install;
-use super::boot::select_cluster;
-use super::config::read_cluster_file;
+use super::cluster_file::{read_cluster_file, select_cluster};
 use super::target::{Confirm, TargetArgs, timeout};
 use crate::code::Code;
 use crate::deploy::deployed::{Admin, Deployed, Target};
@@ -15,6 +14,7 @@ use anyhow::Result;
 use camino::{Utf8Path, Utf8PathBuf};
 use clap::Args;
 use control_plane_stack::{IssuerPhase, Names};
+use e2d_terminal::conventions::Flags as _;
 use e2d_terminal::exit::{Exit, Failure};
 use e2d_terminal::output::{self, Format};
 use std::time::Duration;
@@ -54,6 +54,7 @@ pub(super) struct PlanArgs {
 #[derive(Debug, Args)]
 #[command(after_help = "Safe to interrupt and run again. Never replaces a running machine or resumes a paused \
     cluster; see `roll` and `resume`.\n\nExample:\n  control-plane up --yes")]
+#[expect(clippy::struct_excessive_bools, reason = "independent flags")]
 pub struct UpArgs {
     #[command(flatten)]
     plan: PlanArgs,
@@ -74,6 +75,9 @@ pub struct UpArgs {
     skip_addons: bool,
     #[command(flatten)]
     confirm: Confirm,
+    /// Print the changes without applying them, like `control-plane plan`
+    #[arg(dry_run_flag())]
+    dry_run: bool,
 }
 
 impl PlanArgs {
@@ -120,6 +124,10 @@ impl UpArgs {
             if !self.skip_addons {
                 up::validate_addons(&request.target)?;
             }
+            if self.dry_run {
+                return Box::pin(up::preview(&request, Format::Table)).await;
+            }
+
             let changes = Box::pin(up::prepare(&request, |question| self.confirm.ask(question))).await?;
             let store = request.target.operations();
             store.locked("up", async |lock| Box::pin(self.deploy(&request, lock, changes)).await).await
@@ -130,29 +138,40 @@ impl UpArgs {
     /// Runs the steps that need the lock, and returns the final report.
     async fn deploy(&self, request: &Request, lock: &Lock, mut changes: usize) -> Result<String> {
         changes += Box::pin(up::converge(request, lock)).await?;
-        let (target, record) = (&request.target, lock.record());
+
+        let target = &request.target;
+        let record = lock.record();
         let deployed = Deployed::load(target).await?;
-        let (groups, secrets) = (deployed.groups().await?, target.secrets().await?);
+        let groups = deployed.groups().await?;
+        let secrets = target.secrets().await?;
         let admin = Admin::new(&deployed.outputs, &secrets).await?;
-        let mut reached = None;
+
+        let mut api_socket = None;
         if !self.no_wait && record.activity(&groups) == Activity::Running {
-            reached = Some(admin.socket(up::wait_for_api(&deployed, &admin, self.plan.timeout).await?));
+            let address = up::wait_for_api(&deployed, &admin, self.plan.timeout).await?;
+            api_socket = Some(admin.socket(address));
             changes += Box::pin(up::delete_source_nodes(request, &admin)).await?;
         }
+
         let default = |user| format!("{}-{user}.kubeconfig", target.name).into();
         let admin_path = self.kubeconfig.clone().unwrap_or_else(|| default("admin"));
         let iam_path = self.iam_kubeconfig.clone().unwrap_or_else(|| default("iam"));
-        up::write_kubeconfigs(&deployed, &secrets, reached, &admin_path, &iam_path).await?;
-        if reached.is_some() && !self.skip_addons {
+        up::write_kubeconfigs(&deployed, &secrets, api_socket, &admin_path, &iam_path).await?;
+
+        if api_socket.is_some() && !self.skip_addons {
             changes += Box::pin(self.install_addons(&deployed, &admin, admin_path.clone())).await?;
         }
-        let mut lines =
-            vec![if changes == 0 { "No changes.".into() } else { format!("Deployed {}.", target.describe()) }];
-        lines.extend(reached.map(|_| format!("The API is ready: kubectl --kubeconfig {admin_path} get nodes")));
+
+        let headline = if changes == 0 { "No changes.".into() } else { format!("Deployed {}.", target.describe()) };
+        let mut lines = vec![headline];
+        if api_socket.is_some() {
+            lines.push(format!("The API is ready: kubectl --kubeconfig {admin_path} get nodes"));
+        }
         lines.extend(deployed.features.load_balancer.iter().map(|one| format!("Ingresses are served at {}", one.url)));
+
         lines.extend(up::next_steps(&record, &groups));
         lines.extend(up::worker_steps(&record, &groups, &deployed.node_groups().await?));
-        if reached.is_none() && request.options.restore_from.is_some() {
+        if api_socket.is_none() && request.options.restore_from.is_some() {
             lines.push("Run `control-plane up` again to finish the restore; it deletes the source's Nodes.".into());
         }
         lines.extend(issuer_step(&deployed));
@@ -165,11 +184,13 @@ impl UpArgs {
             output::note("skipping the add-ons until `control-plane roll` has upgraded all API servers");
             return Ok(0);
         }
+
         progress::line("==> apply the add-ons");
         let target = &deployed.target;
         let spec = target.file.addon_spec(&target.cluster, discovery::addon_facts(deployed).await?);
         up::check_addon_credentials(&spec)?;
         let connection = addons::Connection { kubeconfig: Some(kubeconfig), context: Some(target.name.clone()) };
+
         if !self.confirm.yes {
             let deletions = Box::pin(up::addon_deletions(&spec, connection.clone(), self.plan.timeout)).await?;
             if !deletions.is_empty() {
@@ -179,8 +200,10 @@ impl UpArgs {
                 tokio::task::spawn_blocking(move || confirm.ask("Delete these add-on objects?")).await??;
             }
         }
-        let timeout = (!self.no_wait_addons).then_some(self.plan.timeout);
+
+        let timeout = if self.no_wait_addons { None } else { Some(self.plan.timeout) };
         let changes = install(&spec, connection, timeout).await.map_err(Reported)?;
+
         // Workers authenticate through one add-on, and become ready through another.
         if let Some(timeout) = timeout {
             Box::pin(up::wait_for_workers(deployed, admin, timeout)).await?;

@@ -29,8 +29,8 @@ const RECORD: &str = "restore.json";
 
 /// Where a cluster runs.
 pub(crate) trait Site {
-    /// How commands for this kind of cluster start, for hints.
-    const COMMAND: &'static str;
+    /// Returns the command line that runs `verb` on this kind of cluster, for hints.
+    fn command(verb: &str) -> String;
 
     /// Names the cluster, for prompts and errors.
     fn describe(&self) -> String;

@@ -46,6 +46,27 @@ fn config_commands_check_and_print_the_cluster_file() -> Result<()> {
     Ok(())
 }
 
+#[test]
+fn config_commands_take_the_file_as_a_flag_or_an_argument() {
+    let workspace = Workspace::new();
+    workspace.write("other.yaml", CLUSTERS);
+    for command in ["config check", "config show"] {
+        let with_flag = workspace.run(&format!("{command} --file other.yaml"), 0);
+        assert_eq!(with_flag, workspace.run(&format!("{command} other.yaml"), 0));
+        workspace.run(&format!("{command} other.yaml --file other.yaml"), 2);
+    }
+}
+
+#[test]
+fn a_dry_run_of_boot_writes_nothing() {
+    let workspace = controller();
+    workspace.run("secrets vault", 0);
+    for flag in ["--dry-run", "--plan"] {
+        let preview = workspace.run(&format!("{BOOT} --secrets vault --controllers 10.1.2.3 {flag}"), 0).stdout;
+        assert!(preview.contains("WOULD CHANGE") && !workspace.path("disk").exists(), "{preview}");
+    }
+}
+
 /// S22: boot names the invalid setting before it writes anything.
 #[test]
 fn boot_refuses_an_invalid_controller_config() -> Result<()> {

@@ -28,4 +28,11 @@ fn released_spellings_parse_like_the_current_ones() {
     assert_eq!(parse("local tend --folder d"), parse("local supervise --state-dir d"));
     assert_eq!(parse(&boot("programs")), parse(&boot("components")));
     assert_eq!(parse(&boot("rights")), parse(&boot("rbac")));
+    assert_eq!(parse("kubeconfig --output json"), parse("kubeconfig --kubeconfig json"));
+    for command in ["status", "addons apply", "undo namespace/shop"] {
+        let released = parse(&format!("{command} --verbose"));
+        assert_ne!(released, parse(command));
+        assert_eq!(released, parse(&format!("{command} -v")));
+        assert_eq!(released, parse(&format!("-v {command}")));
+    }
 }

@@ -34,14 +34,14 @@ fn create_state_dir(workspace: &Workspace, path: &str) {
 fn snapshot_and_restore_point_to_a_local_control_plane_if_there_is_one() {
     let workspace = Workspace::new();
     let without = workspace.run("snapshot", 78).stderr;
-    assert!(without.contains("InvalidClusterFile") && !without.contains("control-plane local"), "{without}");
+    assert!(without.contains("InvalidClusterFile") && !without.contains("--local"), "{without}");
     create_state_dir(&workspace, ".local/state/control-plane");
     let default = workspace.run("snapshot", 78).stderr;
-    assert!(default.contains("`control-plane local snapshot`"), "{default}");
+    assert!(default.contains("`control-plane snapshot --local`"), "{default}");
     create_state_dir(&workspace, "other");
     let selected = workspace.check("KUBECONFIG=other/kubeconfig control-plane restore --at now", 78).stderr;
     assert!(
-        selected.contains("`control-plane local restore --state-dir /") && selected.contains("/other`"),
+        selected.contains("`control-plane restore --local --state-dir /") && selected.contains("/other`"),
         "{selected}"
     );
 }
@@ -50,9 +50,9 @@ fn snapshot_and_restore_point_to_a_local_control_plane_if_there_is_one() {
 fn snapshot_and_restore_need_a_running_control_plane() {
     let workspace = Workspace::new();
     create_state_dir(&workspace, "stopped");
-    for command in ["snapshot", "restore --at now --yes"] {
+    for command in ["snapshot --local", "restore --local latest -y", "local snapshot", "local restore --at now --yes"] {
         for (directory, code) in [("absent", "LocalClusterNotFound"), ("stopped", "LocalClusterNotRunning")] {
-            let error = workspace.run(&format!("local {command} --state-dir {directory}"), 1).stderr;
+            let error = workspace.run(&format!("{command} --state-dir {directory}"), 1).stderr;
             assert!(error.contains(code), "{error}");
         }
     }
@@ -64,5 +64,13 @@ fn restore_takes_one_valid_restore_point() {
     {
         let error = Workspace::new().run(&format!("local restore {arguments}"), 2).stderr;
         assert!(error.lines().next().unwrap().contains(cause), "{error}");
+    }
+}
+
+#[test]
+fn undo_takes_exactly_one_object() {
+    for object in ["namespace", "namespace/shop web", "namespace a/b", "namespace ''"] {
+        let error = Workspace::new().run(&format!("undo --local {object}"), 2).stderr;
+        assert!(error.contains("KIND NAME"), "{error}");
     }
 }

@@ -66,6 +66,7 @@ impl Worker {
 fn a_token_join_is_idempotent_and_keeps_the_token_private() {
     let worker = Worker::new();
     worker.join("--plan", 0, "create /etc/kubernetes/kubelet.env");
+    worker.join("--dry-run", 0, "create /etc/kubernetes/kubelet.env");
     assert!(!worker.generated("").exists());
     worker.join("", 0, "create /etc/containerd/config.toml");
     worker.join("", 0, "CHANGED\nnothing\n");

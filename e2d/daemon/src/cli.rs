@@ -13,6 +13,7 @@ mod generate;
 mod hold;
 mod keys;
 pub mod logging;
+mod member_names;
 mod members;
 mod pause;
 mod pki;
@@ -73,6 +74,7 @@ pub use e2d_terminal::{exit, output};
 use crate::config::keys::VERBOSE;
 use crate::config::{DraftConfig, InvalidConfigError, RawConfig, Warning};
 use clap::{Parser, Subcommand};
+use e2d_terminal::conventions::{Flags as _, Layout as _};
 use exit::{ErrorReport, Exit, Failure};
 use root::Root;
 use std::ffi::OsString;
@@ -81,11 +83,22 @@ use std::sync::Once;
 #[doc(hidden)]
 pub use crate::compat::cli::*;
 
+/// The sections of `--help`.
+const GROUPS: &[(&str, &[&str])] = &[
+    ("Inspect", &["status", "members", "plan", "why", "doctor", "ui", "report"]),
+    ("Back up and restore", &["snapshot", "keys", "restore", "recover"]),
+    ("Change members", &["resize", "drain", "step-down", "take-over"]),
+    ("Maintain", &["upgrade", "defrag", "hold", "release", "pause", "resume"]),
+    ("Set up", &["pki", "env", "generate", "completions", "version"]),
+    ("Daemons", &["run"]),
+];
+
 /// Supervise etcd: discover peers, bootstrap the cluster, replace failed members, back up and restore
 #[derive(Debug, Parser)]
 #[command(name = "e2d", version = e2d_terminal::version::text(), propagate_version = false, max_term_width = 100)]
+#[command(grouped(GROUPS))]
 pub struct Cli {
-    #[arg(short = VERBOSE.decl.short, long = VERBOSE.decl.name, global = true, help = VERBOSE.decl.help)]
+    #[arg(verbose_flag(), help = VERBOSE.decl.help)]
     pub verbose: bool,
     /// The command to run.
     #[command(subcommand)]

@@ -1,8 +1,9 @@
-//! Command-line conventions shared by `e2d` and `control-plane`: [`exit`] codes and error reports, table and JSON
-//! [`output`], [`logging`], [`doctor`] reports, [`spelling`] suggestions, checks for [`stray`] text, the [`version`]
-//! and the generated CLI [`mod@reference`].
+//! Command-line support shared by `e2d` and `control-plane`: the [`conventions`] of flags and help, [`exit`] codes and
+//! error reports, table and JSON [`output`], [`logging`], [`doctor`] reports, [`spelling`] suggestions, checks for
+//! [`stray`] text, the [`version`] and the generated CLI [`mod@reference`].
 
 mod code;
+pub mod conventions;
 pub mod doctor;
 pub mod exit;
 pub mod logging;

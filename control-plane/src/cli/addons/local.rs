@@ -1,6 +1,6 @@
 //! Points `addons` at a control plane from `control-plane local up`, which has no cluster file, AWS account or kubelet.
 
-use crate::cli::local::default_directory;
+use crate::cli::site::default_directory;
 use crate::cluster::Cluster;
 use crate::local::state_dir::{Options, StateDir};
 use addons::Connection;

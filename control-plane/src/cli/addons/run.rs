@@ -4,15 +4,14 @@ use super::apply::{Detail, HELM_TIMEOUT, execute, prepare, wait};
 use super::failure::failure;
 use super::local::Local;
 use super::{AddonsArgs, Changes, Command, facts, print};
-use crate::cli::boot::select_cluster;
-use crate::cli::config::read_cluster_file;
+use crate::cli::cluster_file::{read_cluster_file, select_cluster};
 use crate::cli::failed;
 use crate::cluster::{AddonFacts, Cluster, ClusterFile};
 use crate::support::progress::{self, Mode};
 use addons::{Api, Code, Conflicts, Connection, Error, Helm, Scope, Spec};
 use camino::Utf8Path;
 use e2d_terminal::exit::Failure;
-use e2d_terminal::output::note;
+use e2d_terminal::output::{Format, note};
 
 const DEFAULT_FILE: &str = "clusters.yaml";
 
@@ -22,9 +21,12 @@ impl AddonsArgs {
         let mut connection = Connection { kubeconfig: self.kubeconfig.take(), context: self.context.take() };
         let is_online = !matches!(self.command, Command::List(_) | Command::Render { .. });
         let has_file = self.file.is_some() || Utf8Path::new(DEFAULT_FILE).exists();
+
         // An exported KUBECONFIG must not change how a file is rendered, and facts describe a real account.
-        let local = Local::find(&connection, !has_file).filter(|_| !has_file || (is_online && self.facts.is_none()));
-        let (file, mut cluster) = self.read_cluster(local.as_ref().filter(|_| !has_file))?;
+        let may_be_local = !has_file || (is_online && self.facts.is_none());
+        let local = if may_be_local { Local::find(&connection, !has_file) } else { None };
+        let (file, mut cluster) = self.read_cluster(if has_file { None } else { local.as_ref() })?;
+
         if let Some(local) = &local {
             note(&format!(
                 "using the local control plane in {}; it has no AWS account and runs no Pods",
@@ -36,6 +38,7 @@ impl AddonsArgs {
                 *no_wait = true;
             }
         }
+
         let cluster = &cluster;
         let runtime = crate::cli::runtime()?;
         let facts = match &self.facts {
@@ -44,10 +47,12 @@ impl AddonsArgs {
                 runtime.block_on(facts::from_stack(&file, cluster)).map_err(failed)?
             }
             None if matches!(self.command, Command::Render { placeholders: true, .. }) && cluster.addons.aws => {
-                file.placeholder_addon_facts(cluster, &file.names(cluster).map_err(|error| failed(error.into()))?, None)
+                let names = file.names(cluster).map_err(|error| failed(error.into()))?;
+                file.placeholder_addon_facts(cluster, &names, None)
             }
             None => AddonFacts::default(),
         };
+
         runtime.block_on(run(self.command, file.addon_spec(cluster, facts), connection))
     }
 
@@ -72,9 +77,11 @@ async fn run(command: Command, mut spec: Spec, connection: Connection) -> Result
     if let Err(problem) = spec.check_credentials() {
         note(&problem.to_string());
     }
+
     // Lazy: the offline commands never await it.
     let connect = async { Api::new(connection).await.map_err(failure) };
     let detail = if progress::mode() == Mode::Live { Detail::Addons } else { Detail::Objects };
+
     match command {
         Command::List(output) => print::list(&catalog, output.format),
         Command::Render { kubernetes_version, show_secrets, .. } => {
@@ -86,12 +93,17 @@ async fn run(command: Command, mut spec: Spec, connection: Connection) -> Result
         Command::Plan { changes, output } => {
             let api = connect.await?;
             let helm = Helm::new(changes.helm.clone(), &api, HELM_TIMEOUT);
-            print::plan(&prepare(&api, &helm, &spec, changes.mode()).await?.1, output.format)
+            let (_, plan) = prepare(&api, &helm, &spec, changes.mode()).await?;
+            print::plan(&plan, output.format)
         }
-        Command::Apply { changes, no_wait, timeout } => {
+        Command::Apply { changes, no_wait, dry_run, timeout } => {
             let api = connect.await?;
             let helm = Helm::new(changes.helm.clone(), &api, timeout);
             let (observed, plan) = prepare(&api, &helm, &spec, changes.mode()).await?;
+            if dry_run {
+                return print::plan(&plan, Format::Table);
+            }
+
             execute(&api, &helm, &plan, detail).await?;
             print::summary(&plan, "changed")?;
             if !no_wait {
@@ -99,11 +111,15 @@ async fn run(command: Command, mut spec: Spec, connection: Connection) -> Result
             }
             Ok(())
         }
-        Command::Prune { delete_data, yes, helm } => {
+        Command::Prune { delete_data, yes, dry_run, helm } => {
             let api = connect.await?;
             let helm = Helm::new(helm, &api, HELM_TIMEOUT);
             let scope = if delete_data { Scope::PruneData } else { Scope::Prune };
             let (_, plan) = prepare(&api, &helm, &spec, (scope, Conflicts::Fail)).await?;
+            if dry_run {
+                return print::plan(&plan, Format::Table);
+            }
+
             if !yes && plan.writes() > 0 {
                 print::changes(&plan)?;
                 return Err(failure(Error::new(Code::AddonPruneUnconfirmed, "nothing was deleted")));
@@ -114,13 +130,13 @@ async fn run(command: Command, mut spec: Spec, connection: Connection) -> Result
         Command::Status(output) => {
             let states = spec.status(&connect.await?).await.map_err(failure)?;
             print::status(&states, output.format)?;
-            match states.iter().filter(|state| state.waiting.is_some()).count() {
-                0 => Ok(()),
-                count => Err(failure(Error::new(
-                    Code::AddonNotReady,
-                    format!("{count} of {} objects are not ready", states.len()),
-                ))),
+
+            let unready = states.iter().filter(|state| state.waiting.is_some()).count();
+            if unready == 0 {
+                return Ok(());
             }
+            let message = format!("{unready} of {} objects are not ready", states.len());
+            Err(failure(Error::new(Code::AddonNotReady, message)))
         }
     }
 }

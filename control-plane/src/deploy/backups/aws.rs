@@ -46,7 +46,9 @@ impl AwsSite {
 }
 
 impl Site for AwsSite {
-    const COMMAND: &'static str = "control-plane";
+    fn command(verb: &str) -> String {
+        format!("control-plane {verb}")
+    }
 
     fn describe(&self) -> String {
         self.target().describe()
@@ -55,7 +57,7 @@ impl Site for AwsSite {
     fn e2d(&self) -> Result<E2dCli> {
         let sibling = Utf8PathBuf::try_from(std::env::current_exe()?)?.with_file_name("e2d");
         let binary = if sibling.is_file() { sibling } else { "e2d".into() };
-        let e2d = E2dCli::new(binary, &self.clients.deployed.outputs.backup_url, Self::COMMAND);
+        let e2d = E2dCli::new(binary, &self.clients.deployed.outputs.backup_url, Self::command);
         Ok(e2d.with_kms_key(&self.kms_key_arn, &self.target().names.region))
     }
 

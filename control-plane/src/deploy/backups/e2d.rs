@@ -139,13 +139,13 @@ pub(crate) struct E2dCli {
     region: Option<String>,
     socket: Option<Utf8PathBuf>,
     /// Replaces `e2d` in the commands that e2d's errors suggest.
-    command: &'static str,
+    command: fn(&str) -> String,
     /// The task and the directory of a forwarded admin socket. Dropping them removes the socket.
     forwarding: Option<(JoinSet<()>, TempDir)>,
 }
 
 impl E2dCli {
-    pub(super) fn new(binary: Utf8PathBuf, store_url: &str, command: &'static str) -> Self {
+    pub(super) fn new(binary: Utf8PathBuf, store_url: &str, command: fn(&str) -> String) -> Self {
         Self {
             binary,
             flags: vec![format!("--snapshot-url={store_url}")],
@@ -324,10 +324,10 @@ fn parse_bytes<T: DeserializeOwned>(json: &[u8]) -> Result<T> {
 }
 
 /// Converts e2d's error report. It keeps e2d's reason code, hint and exit code, but suggests `command` instead of `e2d`.
-fn failure(output: &Output, code: Code, action: &str, command: &str) -> Coded {
+fn failure(output: &Output, code: Code, action: &str, command: fn(&str) -> String) -> Coded {
     let mut report = child_log::failure(output);
     for verb in ["snapshot list", "snapshot save", "status"] {
-        report = report.replace(&format!("`e2d {verb}`"), &format!("`{command} {verb}`"));
+        report = report.replace(&format!("`e2d {verb}`"), &format!("`{}`", command(verb)));
     }
     let (cause, hint) = report.split_once("; hint: ").unwrap_or((&report, ""));
     let cause = cause.strip_prefix(&format!("{code}: ")).unwrap_or(cause);
@@ -340,6 +340,7 @@ fn failure(output: &Output, code: Code, action: &str, command: &str) -> Coded {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::deploy::backups::{AwsSite, LocalSite, Site as _};
     use e2d_terminal::exit::Failure;
     use std::os::unix::process::ExitStatusExt as _;
     use std::process::ExitStatus;
@@ -350,7 +351,7 @@ mod tests {
         let stderr =
             "note: skipping a\nerror: StoreUnreachable: cannot read\n  because: reset\nhint: see `e2d status`\n";
         let output = Output { status: ExitStatus::from_raw(75 << 8), stdout: Vec::new(), stderr: stderr.into() };
-        let error = failure(&output, Code::RestoreRefused, "restore", "control-plane local");
+        let error = failure(&output, Code::RestoreRefused, "restore", LocalSite::command);
         let Failure::Other { exit, complaints } = crate::error::report(error.into()) else { panic!() };
         let message = "RestoreRefused: cannot restore: StoreUnreachable: cannot read; because: reset";
         assert_eq!((exit, complaints[0].error.to_string().as_str()), (Exit::TryAgain, message));
@@ -361,7 +362,7 @@ mod tests {
     fn a_shared_reason_code_is_printed_once() {
         let stderr = "error: HistoryUnavailable: too old\n".into();
         let output = Output { status: ExitStatus::from_raw(1 << 8), stdout: Vec::new(), stderr };
-        let error = failure(&output, Code::HistoryUnavailable, "browse", "control-plane");
+        let error = failure(&output, Code::HistoryUnavailable, "browse", AwsSite::command);
         let Failure::Other { complaints, .. } = crate::error::report(error.into()) else { panic!() };
         assert_eq!(complaints[0].error.to_string(), "HistoryUnavailable: cannot browse: too old");
     }
@@ -384,7 +385,7 @@ mod tests {
         let greet = |listener: UnixListener| async move {
             listener.accept().await.unwrap().0.write_u8(7).await.unwrap();
         };
-        let e2d = E2dCli::new("e2d".into(), "file:///backups/", "").with_forwarded_socket(greet).unwrap();
+        let e2d = E2dCli::new("e2d".into(), "file:///backups/", AwsSite::command).with_forwarded_socket(greet).unwrap();
         let socket = Utf8PathBuf::from(e2d.flags[1].strip_prefix("--socket=").unwrap());
         assert_eq!(socket.parent().unwrap().metadata().unwrap().permissions().mode() & 0o777, 0o700);
         assert_eq!(tokio::net::UnixStream::connect(&socket).await.unwrap().read_u8().await.unwrap(), 7);

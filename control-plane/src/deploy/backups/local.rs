@@ -23,14 +23,19 @@ impl LocalSite<'_> {
 }
 
 impl Site for LocalSite<'_> {
-    const COMMAND: &'static str = "control-plane local";
+    fn command(verb: &str) -> String {
+        match verb {
+            "status" | "resume" => format!("control-plane local {verb}"),
+            _ => format!("control-plane {verb} --local"),
+        }
+    }
 
     fn describe(&self) -> String {
         format!("the local control plane in {}", self.0.0)
     }
 
     fn e2d(&self) -> Result<E2dCli> {
-        Ok(E2dCli::new(commands::e2d_binary(self.0)?, &self.0.backup_url(), Self::COMMAND))
+        Ok(E2dCli::new(commands::e2d_binary(self.0)?, &self.0.backup_url(), Self::command))
     }
 
     async fn connect(&self) -> Result<E2dCli> {

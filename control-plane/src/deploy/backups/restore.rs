@@ -70,8 +70,8 @@ impl<'a, S: Site> Restore<'a, S> {
     /// Returns the command that restores exactly the previewed point, or finishes the restore.
     pub(crate) fn command(&self) -> String {
         match self.planned.0 {
-            Plan::Start { .. } => format!("{} restore {}", S::COMMAND, self.point.selector()),
-            Plan::Finish(_) => format!("{} restore", S::COMMAND),
+            Plan::Start { .. } => format!("{} {}", S::command("restore"), self.point.selector()),
+            Plan::Finish(_) => S::command("restore"),
         }
     }
 
@@ -153,9 +153,10 @@ impl<'a, S: Site> Restore<'a, S> {
             };
 
             if progress.elapsed() >= timeout {
-                let command = S::COMMAND;
+                let status = S::command("status");
+                let restore = S::command("restore");
                 let undo = undo_hint::<S>(record);
-                let hint = format!("see `{command} status`; `{command} restore` continues to wait; {undo}");
+                let hint = format!("see `{status}`; `{restore}` continues to wait; {undo}");
                 let error = Code::RestorePending.error(format!("timed out after {}s: {cause}", timeout.as_secs()));
                 bail!(error.hint(hint).exit(Exit::TryAgain));
             }
@@ -202,7 +203,7 @@ impl<'a, S: Site> Restore<'a, S> {
 }
 
 fn undo_hint<S: Site>(record: &Record) -> String {
-    format!("to undo the restore, run `{} restore {}`", S::COMMAND, record.undo)
+    format!("to undo the restore, run `{} {}`", S::command("restore"), record.undo)
 }
 
 fn describe(preview: &Preview) -> String {
@@ -232,19 +233,19 @@ async fn observe<S: Site>(site: &S, selector: Option<&Selector>, now: Timestamp)
 async fn read_lineage<S: Site>(site: &S) -> Result<Lineage> {
     let Some(bytes) = site.read_lineage().await? else {
         let message = format!("the backup store of {} has no lineage object", site.describe());
-        return Err(refused(message, format!("etcd may not have started yet; see `{} status`", S::COMMAND)));
+        return Err(refused(message, format!("etcd may not have started yet; see `{}`", S::command("status"))));
     };
     let decoded = Lineage::decode(&bytes).map(|(lineage, _)| lineage);
     decoded.map_err(|error| refused(error.to_string(), "use the control-plane version that deployed the cluster"))
 }
 
 fn explain<S: Site>(refusal: Refusal) -> Error {
-    let command = S::COMMAND;
+    let restore = S::command("restore");
     match refusal {
-        Refusal::Paused => refused("etcd is paused", format!("run `{command} resume` first")),
+        Refusal::Paused => refused("etcd is paused", format!("run `{}` first", S::command("resume"))),
         Refusal::NoPoint => Code::RestoreRefused
             .error("no restore point was given, and there is no interrupted restore to finish")
-            .hint(format!("pass --at, --revision or an ID from `{command} snapshot list`"))
+            .hint(format!("pass --at, --revision or an ID from `{}`", S::command("snapshot list")))
             .exit(Exit::Usage)
             .into(),
         Refusal::Ambiguous(record) => {
@@ -253,9 +254,7 @@ fn explain<S: Site>(refusal: Refusal) -> Error {
                 format!(
                     "an interrupted `restore {selector}` already requested revision {revision} at {confirmed_at:.0}"
                 ),
-                format!(
-                    "run `{command} restore` without arguments to see its result; you can then start another restore"
-                ),
+                format!("run `{restore}` without arguments to see its result; you can then start another restore"),
             )
         }
     }

@@ -119,6 +119,7 @@ pub(super) fn pruning_keeps_user_data(project: &Project, server: &Server) {
     assert_eq!(annotations(), [true, true]);
 
     let project = project.only("dashboard");
+    project.check("apply --dry-run", 0, &["traefik: delete DaemonSet kube-system/traefik"]);
     project.check(APPLY, 0, &["traefik: delete DaemonSet kube-system/traefik", "keep Namespace search"]);
     assert!(!server.has(LOGIN) && server.has(HEADLAMP));
     assert_eq!(server.get("/apis/apps/v1/daemonsets")["items"], json!([]));
@@ -126,6 +127,7 @@ pub(super) fn pruning_keeps_user_data(project: &Project, server: &Server) {
     assert_converged(&project);
 
     let crd = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/sealedsecrets.bitnami.com";
+    project.check("prune --delete-data -y --dry-run", 0, &["delete Namespace search"]);
     project.check("prune --delete-data", 2, &["AddonPruneUnconfirmed", "delete Namespace search"]);
     assert!(server.has(SEARCH) && server.has(crd) && paths.iter().all(|path| server.has(path)));
     project.run("prune --delete-data --yes", 0);

@@ -17,6 +17,7 @@ use crate::status::code::Code;
 use crate::status::render;
 use camino::Utf8Path;
 use clap::Args;
+use e2d_terminal::conventions::Flags as _;
 use std::time::{Duration, Instant};
 
 /// How long a pause waits for the replica, and for one that this node cannot copy to.
@@ -32,8 +33,7 @@ pub struct WaitArgs {
     /// Stop waiting after this long, with exit code 75; the request continues
     #[arg(long, value_name = "DURATION", default_value = "30m", value_parser = parse_timeout)]
     pub timeout: Duration,
-    /// Output format
-    #[arg(long, short, value_name = "FORMAT", value_enum, default_value_t)]
+    #[arg(output_flag())]
     pub output: Format,
 }
 

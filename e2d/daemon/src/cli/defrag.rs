@@ -16,11 +16,11 @@ use std::time::Duration;
 #[derive(Debug, Clone, Args)]
 #[command(after_help = "Without MEMBER, defragments every member; the leader goes \
     last, after transferring leadership. A member serves no requests while it is defragmented, which takes seconds \
-    per gigabyte.\n\nExamples:\n  e2d defrag\n  e2d defrag 8e9e05c52164694d")]
+    per gigabyte.\n\nExamples:\n  e2d defrag\n  e2d defrag etcd-2")]
 pub struct DefragArgs {
     #[command(flatten)]
     pub site: SiteArgs,
-    /// Defragment only this member ID (hexadecimal)
+    /// Defragment only this member, by name or ID
     #[arg(value_name = "MEMBER")]
     pub member: Option<MemberId>,
 }

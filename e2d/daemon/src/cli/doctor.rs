@@ -11,6 +11,7 @@ use super::snapshot::until_interrupted;
 use crate::config;
 use crate::doctor::{self, Check, Status};
 use clap::Args;
+use e2d_terminal::conventions::Flags as _;
 use e2d_terminal::doctor::CheckReport;
 
 pub(super) const HELP: &str = "Accepts the flags, environment variables and configuration file of `e2d run`. Run it as \
@@ -23,8 +24,7 @@ pub(super) const HELP: &str = "Accepts the flags, environment variables and conf
 /// Arguments of `doctor`.
 #[derive(Debug, Clone, Args)]
 pub struct DoctorArgs {
-    /// Output format
-    #[arg(long, short, value_name = "FORMAT", value_enum, default_value_t)]
+    #[arg(output_flag())]
     pub output: Format,
     #[command(flatten)]
     pub run: RunArgs,

@@ -15,6 +15,7 @@ use crate::status::disk;
 use camino::{Utf8Path, Utf8PathBuf};
 use clap::Args;
 use e2d_core::state::local_state::SavedClusterState;
+use e2d_terminal::conventions::Flags as _;
 use std::fmt::Write as _;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 
@@ -43,8 +44,7 @@ enum EnvError {
 pub struct EnvArgs {
     #[command(flatten)]
     pub site: SiteArgs,
-    /// Output format; `table` prints shell commands
-    #[arg(long, short, value_name = "FORMAT", value_enum, default_value_t)]
+    #[arg(output_flag(), help = "Output format; `table` prints shell commands")]
     pub output: Format,
 }
 

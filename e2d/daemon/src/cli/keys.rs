@@ -16,9 +16,10 @@ use super::snapshot::{Catalog, StoreArgs, scratch_dir};
 use crate::config::Site;
 use crate::history::History;
 use clap::{Args, Subcommand};
+use e2d_terminal::conventions::Flags as _;
 
 const HELP: &str = "\
-TIME is a timestamp such as 2026-11-22T03:00:00Z, a relative time such as '10m ago' or, with --revision, an etcd \
+TIME is a timestamp such as 2026-11-22T03:00:00Z, a relative time such as 10m or '10m ago' or, with --revision, an etcd \
 revision. All commands but `restore` read only the backup store, so they work without a cluster and bypass etcd \
 authentication.";
 
@@ -31,8 +32,7 @@ pub struct KeysArgs {
     /// Read \xNN in KEY or PREFIX as one byte, as these commands print it
     #[arg(long, global = true)]
     escaped: bool,
-    /// Output format
-    #[arg(long, short, global = true, value_name = "FORMAT", value_enum, default_value_t)]
+    #[arg(output_flag(), global = true)]
     output: Format,
     #[command(subcommand)]
     command: Command,

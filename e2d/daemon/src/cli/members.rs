@@ -10,20 +10,20 @@ use crate::status::render;
 use clap::error::ErrorKind;
 use clap::{Args, CommandFactory as _, Subcommand};
 use e2d_core::base::id::MemberId;
+use e2d_terminal::conventions::{Flags as _, dry_run_by_default};
 
 /// Arguments of `e2d members`.
 #[derive(Debug, Clone, Args)]
 #[command(after_help = "If the daemon is down, lists the last known members from the data directory or the backup \
     store. Long names are shortened to fit the table; --output json prints them in full.\n\n\
-    Examples:\n  e2d members\n  e2d members --watch\n  e2d members remove 8e9e05c52164694d --yes")]
+    Examples:\n  e2d members\n  e2d members --watch\n  e2d members remove etcd-2 --yes")]
 pub struct MembersArgs {
     #[command(flatten)]
     pub site: SiteArgs,
     /// Print the list again whenever it changes, until interrupted
     #[arg(long)]
     pub watch: bool,
-    /// Output format
-    #[arg(long, short, value_name = "FORMAT", value_enum, default_value_t, global = true)]
+    #[arg(output_flag(), global = true)]
     pub output: Format,
     #[command(subcommand)]
     pub verb: Option<MembersVerb>,
@@ -41,13 +41,14 @@ pub enum MembersVerb {
     },
     /// Remove a failed member, if the cluster keeps quorum without it
     #[command(after_help = "Without --yes, prints the evidence for the removal and \
-        changes nothing.\n\nExample:\n  e2d members remove 8e9e05c52164694d --yes")]
+        changes nothing.\n\nExample:\n  e2d members remove etcd-2 --yes")]
+    #[command(arg = dry_run_by_default())]
     Remove {
-        /// Member ID in hexadecimal, as listed by `e2d members`
+        /// Member name or ID, as listed by `e2d members`
         #[arg(value_name = "MEMBER")]
         member: MemberId,
         /// Remove the member instead of doing a dry run
-        #[arg(long)]
+        #[arg(yes_flag())]
         yes: bool,
     },
 }

@@ -6,6 +6,7 @@ use super::site::SiteArgs;
 use crate::proto::EndRequest;
 use crate::proto::end_request::Will;
 use clap::Args;
+use e2d_terminal::conventions::{Flags as _, dry_run_by_default};
 
 /// Arguments of `e2d pause`.
 #[derive(Debug, Clone, Args)]
@@ -14,11 +15,12 @@ use clap::Args;
     from pruning. The machines and their disks can then be deleted, unless they hold the backup store. Without --yes, \
     prints the plan and changes nothing.\n\nExample:\n  e2d pause --yes"
 )]
+#[command(arg = dry_run_by_default())]
 pub struct PauseArgs {
     #[command(flatten)]
     pub site: SiteArgs,
     /// Pause the cluster instead of doing a dry run
-    #[arg(long)]
+    #[arg(yes_flag())]
     pub yes: bool,
     /// Pause even if a lifecycle rule of the bucket can expire or archive the backups
     #[arg(long)]

@@ -7,6 +7,7 @@ use super::site::SiteArgs;
 use crate::proto::StatusReply;
 use crate::status::render;
 use clap::Args;
+use e2d_terminal::conventions::Flags as _;
 
 /// Arguments of `e2d plan`.
 #[derive(Debug, Clone, Args)]
@@ -14,8 +15,7 @@ use clap::Args;
 pub struct PlanArgs {
     #[command(flatten)]
     pub site: SiteArgs,
-    /// Output format
-    #[arg(long, short, value_name = "FORMAT", value_enum, default_value_t)]
+    #[arg(output_flag())]
     pub output: Format,
 }
 

@@ -8,17 +8,19 @@ use crate::proto::end_request::Will;
 use crate::proto::{EndRequest, Peer, StatusReply};
 use clap::Args;
 use e2d_core::base::id::MemberId;
+use e2d_terminal::conventions::{Flags as _, dry_run_by_default};
 
 /// Arguments of `e2d recover`.
 #[derive(Debug, Clone, Args)]
 #[command(after_help = "Rebuilds the cluster from the surviving disks or the backup store, whichever is more recent. \
     Without --yes, lists the surviving data and changes nothing.\n\n\
     An unreachable member may have writes that no other member has. Restart it instead, if you can.\n\n\
-    Examples:\n  e2d recover\n  e2d recover --lost 8e9e05c52164694d --lost 2b7f6aa0c6f1e0d3 --yes")]
+    Examples:\n  e2d recover\n  e2d recover --lost etcd-2 --lost etcd-3 --yes")]
+#[command(arg = dry_run_by_default())]
 pub struct RecoverArgs {
     #[command(flatten)]
     pub site: SiteArgs,
-    /// Declare this member ID permanently lost (repeatable). Not needed if e2d has confirmed the loss
+    /// Declare this member permanently lost, by name or ID (repeatable). Not needed if e2d has confirmed the loss
     #[arg(long, value_name = "MEMBER")]
     pub lost: Vec<MemberId>,
     /// Quarantine this node's older data, even if the backups lack its writes (for RestoreAbandoned and FencedWithWrites)
@@ -26,7 +28,7 @@ pub struct RecoverArgs {
     #[arg(long, conflicts_with = "lost")]
     pub quarantine: bool,
     /// Recover the cluster instead of doing a dry run
-    #[arg(long)]
+    #[arg(yes_flag())]
     pub yes: bool,
     #[command(flatten)]
     pub watching: WaitArgs,

@@ -14,6 +14,7 @@ use crate::config::value;
 use crate::proto::ResizeRequest;
 use crate::proto::resize_request::Change;
 use clap::Args;
+use e2d_terminal::conventions::{Flags as _, dry_run_by_default};
 
 /// Arguments of `e2d resize`.
 #[derive(Debug, Clone, Args)]
@@ -21,6 +22,7 @@ use clap::Args;
     start e2d on the new nodes. Removed members quarantine their data and become spares. The size is kept in the \
     backup store and overrides --required-cluster-size. To revert an unfinished resize, request the previous size. \
     Without --yes, prints the plan and changes nothing.\n\nExample:\n  e2d resize 5 --yes")]
+#[command(arg = dry_run_by_default())]
 pub struct ResizeArgs {
     #[command(flatten)]
     site: SiteArgs,
@@ -28,7 +30,7 @@ pub struct ResizeArgs {
     #[arg(value_name = "SIZE", value_parser = parse_size)]
     size: u32,
     /// Resize the cluster instead of doing a dry run
-    #[arg(long)]
+    #[arg(yes_flag())]
     yes: bool,
     #[command(flatten)]
     watching: WaitArgs,
@@ -40,6 +42,7 @@ pub struct ResizeArgs {
     quarantines its data. The node stays out until --undo, or until its data directory is replaced. Without --yes, \
     prints the plan and changes nothing.\n\n\
     Examples:\n  e2d drain --yes\n  e2d drain 10.0.0.3 --yes\n  e2d drain 10.0.0.3 --undo --yes")]
+#[command(arg = dry_run_by_default())]
 pub struct DrainArgs {
     #[command(flatten)]
     site: SiteArgs,
@@ -50,7 +53,7 @@ pub struct DrainArgs {
     #[arg(long)]
     undo: bool,
     /// Apply the change instead of doing a dry run
-    #[arg(long)]
+    #[arg(yes_flag())]
     yes: bool,
     #[command(flatten)]
     watching: WaitArgs,

@@ -14,6 +14,7 @@ use super::snapshot::{Catalog, SnapshotRef, StoreArgs, until_interrupted};
 use camino::Utf8PathBuf;
 use clap::Args;
 use e2d_core::base::id::{MemberId, Revision};
+use e2d_terminal::conventions::Flags as _;
 use jiff::Timestamp;
 use std::time::Duration;
 
@@ -29,7 +30,7 @@ use std::time::Duration;
 pub struct RestoreArgs {
     #[command(flatten)]
     pub store: StoreArgs,
-    /// Snapshot ID or ID prefix, or `newest` for the latest snapshot and all its deltas [default: newest]
+    /// Snapshot ID or ID prefix, or `latest` for the latest snapshot and all its deltas [default: latest]
     #[arg(value_name = "SNAPSHOT", group = "source")]
     pub archive: Option<SnapshotRef>,
     /// Restore to this etcd revision, using a snapshot and deltas
@@ -40,23 +41,22 @@ pub struct RestoreArgs {
     pub at: Option<Timestamp>,
     #[command(flatten)]
     pub target: RestoreTarget,
-    /// Declare a member permanently lost, if e2d cannot prove it (with --cluster); repeatable
+    /// Declare a member permanently lost, by name or ID, if e2d cannot prove it (with --cluster); repeatable
     #[arg(long, value_name = "MEMBER", conflicts_with = "into")]
     pub lost: Vec<MemberId>,
     /// Allow a snapshot from before `etcdctl auth enable`; etcd then serves the data without authentication
     #[arg(long)]
     pub allow_auth_rollback: bool,
     /// Preview the restore without changing anything
-    #[arg(long, conflicts_with = "yes")]
+    #[arg(dry_run_flag(), conflicts_with = "yes")]
     pub dry_run: bool,
     /// Confirm the restore
-    #[arg(long)]
+    #[arg(yes_flag())]
     pub yes: bool,
     /// Stop waiting after this long, with exit code 75; the request continues (with --cluster)
     #[arg(long, value_name = "DURATION", default_value = "30m", value_parser = super::cluster_request::parse_timeout, conflicts_with = "into")]
     pub timeout: Duration,
-    /// Output format
-    #[arg(long, short, value_name = "FORMAT", value_enum, default_value_t)]
+    #[arg(output_flag())]
     pub output: Format,
 }
 

@@ -5,39 +5,53 @@
 //! [`Root::execute`]. An argument type with a private field can take new flags itself.
 
 use super::exit::Failure;
+use super::member_names::MemberNames;
 use super::snapshot::ExportPoint;
+use super::why::WhyDetail;
 use super::{Cli, Command, RunArgs, log_warnings, logging};
 use crate::config;
 use clap::{ArgMatches, Args, CommandFactory as _, FromArgMatches};
 use std::ffi::OsString;
 
 const SNAPSHOT_EXPORT: &[&str] = &["snapshot", "export"];
+const WHY: &[&str] = &["why"];
 
 #[derive(Debug)]
 pub(super) struct Root {
     released: Cli,
     export: ExportPoint,
+    why: WhyDetail,
+    members: MemberNames,
 }
 
 impl Root {
     /// Returns the definition behind parsing, help, completions, man pages and the reference.
     pub(super) fn command() -> clap::Command {
-        attach::<ExportPoint>(Cli::command(), SNAPSHOT_EXPORT)
+        let command = attach::<ExportPoint>(Cli::command(), SNAPSHOT_EXPORT);
+        let command = attach::<WhyDetail>(command, WHY);
+        MemberNames::accept(command)
     }
 
     pub(super) fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Self, clap::Error> {
         let matches = Self::command().try_get_matches_from(arguments)?;
-        Ok(Self { released: Cli::from_arg_matches(&matches)?, export: read(&matches, SNAPSHOT_EXPORT)? })
+        Ok(Self {
+            released: Cli::from_arg_matches(&matches)?,
+            export: read(&matches, SNAPSHOT_EXPORT)?,
+            why: read(&matches, WHY)?,
+            members: MemberNames::read(&matches),
+        })
     }
 
-    pub(super) fn execute(self) -> Result<(), Failure> {
+    pub(super) fn execute(mut self) -> Result<(), Failure> {
+        self.members.resolve(&mut self.released.command)?;
+
         match self.released.command {
             Command::Run(args) => run_daemon(&args, self.released.verbose),
             Command::Status(args) => args.execute(),
             Command::Doctor(args) => args.execute(),
             Command::Members(args) => args.execute(),
             Command::Plan(args) => args.execute(),
-            Command::Why(args) => args.execute(),
+            Command::Why(args) => args.execute_with(&self.why),
             Command::Ui(args) => args.execute(),
             Command::Report(args) => args.execute(),
             Command::Hold(args) => args.execute(),

@@ -32,6 +32,7 @@ use catalog::Item;
 use clap::{Args, Subcommand};
 use e2d_backup::choice::Trust;
 use e2d_core::base::id::Revision;
+use e2d_terminal::conventions::Flags as _;
 use std::ffi::OsString;
 use std::str::FromStr;
 use tokio::signal::unix::{SignalKind, signal};
@@ -152,26 +153,25 @@ impl FromStr for SnapshotRef {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        if text == "newest" {
+        if matches!(text, "latest" | "newest") {
             return Ok(Self::Newest);
         }
         let prefix = text.to_ascii_lowercase();
         if (MIN_PREFIX_LEN..=FULL_ID_LEN).contains(&prefix.len()) && prefix.bytes().all(|b| b.is_ascii_hexdigit()) {
             return Ok(Self::Prefix(prefix));
         }
-        Err("expected `newest`, or the first 6 to 64 hexadecimal digits of a snapshot ID".into())
+        Err("expected `latest`, or the first 6 to 64 hexadecimal digits of a snapshot ID".into())
     }
 }
 
 /// Arguments of `snapshot`.
 #[derive(Debug, Clone, Args)]
 #[command(after_help = "Examples:\n  e2d snapshot save\n  e2d snapshot list --output json\n  \
-    e2d snapshot export newest --to snapshot.db")]
+    e2d snapshot export latest --to snapshot.db")]
 pub struct SnapshotArgs {
     #[command(flatten)]
     pub store: StoreArgs,
-    /// Output format
-    #[arg(long, short, value_name = "FORMAT", value_enum, default_value_t, global = true)]
+    #[arg(output_flag(), global = true)]
     pub output: Format,
     // Parsing `verb` consumes the subcommand's arguments, so this field must come first.
     #[command(flatten)]
@@ -191,19 +191,19 @@ pub enum SnapshotVerb {
     #[command(after_help = "Example:\n  e2d snapshot list")]
     List,
     /// Show a snapshot's metadata and verification result
-    #[command(after_help = "Example:\n  e2d snapshot show newest")]
+    #[command(after_help = "Example:\n  e2d snapshot show latest")]
     Show {
-        /// Snapshot ID or ID prefix, or `newest`
-        #[arg(value_name = "SNAPSHOT", default_value = "newest")]
+        /// Snapshot ID or ID prefix, or `latest`
+        #[arg(value_name = "SNAPSHOT", default_value = "latest")]
         archive: SnapshotRef,
     },
     /// Download a snapshot and verify its checksums and database
     #[command(after_help = "Examples:\n  e2d snapshot verify 4f2a91\n  e2d snapshot verify --drill")]
     Verify {
-        /// Snapshot ID or ID prefix, or `newest`
-        #[arg(value_name = "SNAPSHOT", default_value = "newest")]
+        /// Snapshot ID or ID prefix, or `latest`
+        #[arg(value_name = "SNAPSHOT", default_value = "latest")]
         archive: SnapshotRef,
-        /// Also run a restore drill (with deltas, for `newest`) and compare the result with the local etcd, if running
+        /// Also run a restore drill (with deltas, for `latest`) and compare the result with the local etcd, if running
         #[arg(long)]
         drill: bool,
     },
@@ -212,12 +212,12 @@ pub enum SnapshotVerb {
     /// A file path receives a plain etcd snapshot. A URL receives a backup that Go e2d can restore.
     ///
     /// Without --with-deltas, --revision or --at, the export lacks the changes made after the snapshot was taken.
-    #[command(after_help = "Examples:\n  e2d snapshot export newest --to snapshot.db\n  \
+    #[command(after_help = "Examples:\n  e2d snapshot export latest --to snapshot.db\n  \
         e2d snapshot export --with-deltas --to latest.db\n  \
-        e2d snapshot export newest --to s3://backups/go-e2d/")]
+        e2d snapshot export latest --to s3://backups/go-e2d/")]
     Export {
-        /// Snapshot ID or ID prefix, or `newest`
-        #[arg(value_name = "SNAPSHOT", default_value = "newest")]
+        /// Snapshot ID or ID prefix, or `latest`
+        #[arg(value_name = "SNAPSHOT", default_value = "latest")]
         archive: SnapshotRef,
         /// Destination: a new file, `file://DIR/` or `s3://BUCKET/PREFIX/`
         #[arg(long, value_name = "FILE|URL")]
@@ -245,10 +245,10 @@ pub enum SnapshotVerb {
     #[command(after_help = "Example:\n  e2d snapshot prune --snapshot-retention-time 72h --dry-run")]
     Prune {
         /// List the expired backups without deleting them
-        #[arg(long, conflicts_with = "yes")]
+        #[arg(dry_run_flag(), conflicts_with = "yes")]
         dry_run: bool,
         /// Confirm the deletion
-        #[arg(long)]
+        #[arg(yes_flag())]
         yes: bool,
     },
     /// Rotate the backup master key by re-encrypting all data keys
@@ -296,7 +296,7 @@ impl SnapshotArgs {
                 }
                 SnapshotVerb::Verify { archive, drill } => {
                     let item = catalog.find(archive, Trust::PreferVerified)?;
-                    // As in a restore, deltas apply only to `newest`.
+                    // As in a restore, deltas apply only to `latest`.
                     let reaches = match (archive, item) {
                         (SnapshotRef::Newest, Item::Good(listed)) => catalog.contents.reachable_revision(listed),
                         _ => Revision(0),

@@ -10,6 +10,7 @@ use crate::proto::Health;
 use crate::status::watch::{self, View};
 use crate::status::{fix, health, offline, render};
 use clap::Args;
+use e2d_terminal::conventions::Flags as _;
 use jiff::Timestamp;
 
 const HELP: &str = "\
@@ -48,8 +49,7 @@ pub struct StatusArgs {
     /// Exit with 0 if healthy, 1 if degraded, 75 if unavailable
     #[arg(long, conflicts_with = "watch")]
     pub check: bool,
-    /// Output format
-    #[arg(long, short, value_name = "FORMAT", value_enum, default_value_t)]
+    #[arg(output_flag())]
     pub output: Format,
 }
 

@@ -28,6 +28,40 @@ fn every_command_has_help_with_an_example() {
 }
 
 #[test]
+fn every_example_parses() {
+    fn examples(command: &clap::Command) -> Vec<String> {
+        let help = command.get_after_help().map(ToString::to_string).unwrap_or_default().replace("\\\n", "");
+        let lines = help.lines().skip_while(|line| !line.starts_with("Example"));
+        let calls = lines.filter(|line| line.starts_with("  ")).filter_map(|line| line.split_once("e2d "));
+        let own = calls.map(|(_, arguments)| format!("e2d {arguments}"));
+        own.chain(command.get_subcommands().flat_map(examples)).collect()
+    }
+
+    let examples = examples(&Root::command());
+    assert!(examples.len() >= 70, "{examples:#?}");
+    for example in examples {
+        let call = example.split(['>', '|', '&', ')']).next().unwrap();
+        let parsed = Root::parse(shlex::split(call).unwrap().into_iter().map(OsString::from));
+        assert!(parsed.is_ok(), "{example}: {parsed:?}");
+    }
+}
+
+#[test]
+fn dry_run_is_the_default_and_cannot_be_confirmed() {
+    for command in
+        ["pause", "recover", "resize 3", "drain", "upgrade 3.6", "members remove a", "keys restore k --revision 1"]
+    {
+        let parse = |flags: &str| {
+            let root = Root::parse(format!("e2d {command} {flags}").split_whitespace().map(OsString::from));
+            root.map(|root| format!("{root:?}")).map_err(|error| error.kind())
+        };
+        assert_eq!(parse("--dry-run").unwrap(), parse("").unwrap());
+        assert_eq!(parse("-y").unwrap(), parse("--yes").unwrap());
+        assert_eq!(parse("--dry-run -y"), Err(clap::error::ErrorKind::ArgumentConflict), "{command}");
+    }
+}
+
+#[test]
 fn node_is_selected_by_data_dir_or_socket() {
     for arguments in [["members", "--data-dir", "/d", "list"], ["members", "list", "--data-dir", "/d"]] {
         let Command::Members(args) = parse(&arguments).unwrap().command else { panic!("{arguments:?}") };
@@ -85,7 +119,8 @@ fn verbose_is_accepted_before_or_after_the_command() {
 }
 
 #[test]
-fn snapshot_ref_is_newest_or_a_hex_prefix() {
+fn snapshot_ref_is_latest_or_a_hex_prefix() {
+    assert_eq!("latest".parse(), Ok(SnapshotRef::Newest));
     assert_eq!("newest".parse(), Ok(SnapshotRef::Newest));
     assert_eq!("4F2A91".parse(), Ok(SnapshotRef::Prefix("4f2a91".into())));
     for text in ["", "4f2a9", "4f2a9g", &"a".repeat(65)] {

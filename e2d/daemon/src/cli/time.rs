@@ -1,11 +1,11 @@
-//! Parses the value of `--at`.
+//! Parses a TIME argument. `control-plane` passes its own on to e2d, so this serves both binaries.
 
 use jiff::tz::TimeZone;
 use jiff::{Span, Timestamp, civil};
 
-const EXPECTED: &str = "expected a time such as '5 minutes ago', '1h30m ago' or 2026-11-22T03:00:00Z";
+const EXPECTED: &str = "expected a time such as 10m, '5 minutes ago', '1h30m ago' or 2026-11-22T03:00:00Z";
 
-/// Parses an RFC 3339 time, `now`, or a span before `now`. A day is 24 hours.
+/// Parses an RFC 3339 time, `now`, or a span before `now`, with or without "ago". A day is 24 hours.
 pub(super) fn parse(text: &str, now: Timestamp) -> Result<Timestamp, String> {
     let text = text.trim();
     if text.eq_ignore_ascii_case("now") {
@@ -17,11 +17,15 @@ pub(super) fn parse(text: &str, now: Timestamp) -> Result<Timestamp, String> {
     if let Ok(time) = text.parse::<civil::DateTime>() {
         return Err(format!("the time has no UTC offset; for UTC, write {time}Z"));
     }
+
     let span: Span = text.to_lowercase().parse().map_err(|_| EXPECTED)?;
-    if span.is_positive() {
-        return Err(format!("a relative time must be in the past, such as '{span:#} ago'"));
+    // `03:00:00` parses as three hours but probably means a time of day, and `+5m` means the future.
+    let is_ambiguous = span.is_positive() && text.contains([':', '+']);
+    if is_ambiguous {
+        return Err(EXPECTED.into());
     }
-    let time = now.to_zoned(TimeZone::UTC).checked_add(span).map_err(|_| EXPECTED)?;
+
+    let time = now.to_zoned(TimeZone::UTC).checked_sub(span.abs()).map_err(|_| EXPECTED)?;
     Ok(time.timestamp())
 }
 
@@ -44,6 +48,8 @@ mod tests {
             ("1h30m ago", "2026-11-22T10:30:00Z"),
             ("2 days, 3 hours ago", "2026-11-20T09:00:00Z"),
             ("1 month ago", "2026-10-22T12:00:00Z"),
+            ("10m", "2026-11-22T11:50:00Z"),
+            ("5 minutes", "2026-11-22T11:55:00Z"),
             ("-90s", "2026-11-22T11:58:30Z"),
         ] {
             assert_eq!(parsed(text).as_deref(), Ok(expected), "{text}");
@@ -56,7 +62,9 @@ mod tests {
             ("yesterday", "5 minutes ago"),
             ("", "2026-11-22T03:00:00Z"),
             ("19998 years ago", "1h30m ago"),
-            ("5 minutes", "5m ago"),
+            ("+5m", "10m"),
+            ("03:00:00", "2026-11-22T03:00:00Z"),
+            ("10", "10m"),
             ("2026-11-22 03:00", "2026-11-22T03:00:00Z"),
             ("2026-11-22", "2026-11-22T00:00:00Z"),
         ] {

@@ -14,6 +14,7 @@ use camino::Utf8Path;
 use clap::Args;
 use e2d_core::base::code::Code as CoreCode;
 use e2d_core::base::version::Requested;
+use e2d_terminal::conventions::{Flags as _, dry_run_by_default};
 use std::time::Duration;
 
 /// Arguments of `e2d upgrade`.
@@ -22,6 +23,7 @@ use std::time::Duration;
     leader last. First unpack the etcd release in --etcd-versions-dir (default /opt/e2d/etcd) on every node. The \
     upgrade continues if this command is interrupted; repeat the command to follow or resume it. Without --yes, prints \
     the plan and changes nothing.\n\nExamples:\n  e2d upgrade\n  e2d upgrade 3.6 --yes\n  e2d upgrade --abort --yes")]
+#[command(arg = dry_run_by_default())]
 pub struct UpgradeArgs {
     #[command(flatten)]
     site: SiteArgs,
@@ -32,7 +34,7 @@ pub struct UpgradeArgs {
     #[arg(long, group = "change")]
     abort: bool,
     /// Change the version instead of doing a dry run
-    #[arg(long, requires = "change")]
+    #[arg(yes_flag(), requires = "change")]
     yes: bool,
     #[command(flatten)]
     watching: WaitArgs,

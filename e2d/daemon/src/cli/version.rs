@@ -3,13 +3,13 @@
 use super::exit::Failure;
 use super::output::Format;
 use clap::Args;
+use e2d_terminal::conventions::Flags as _;
 
 /// Arguments of `version`.
 #[derive(Debug, Clone, Args)]
 #[command(after_help = "Example:\n  e2d version --output json")]
 pub struct VersionArgs {
-    /// Output format
-    #[arg(long, short, value_name = "FORMAT", value_enum, default_value_t)]
+    #[arg(output_flag())]
     pub output: Format,
 }
 

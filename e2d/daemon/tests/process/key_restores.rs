@@ -45,7 +45,10 @@ async fn a_restore_applies_its_preview_and_can_be_undone() -> Result<()> {
     let actions = columns(&keys(&cluster, "restore / --prefix --revision 5")?["keys"], "action");
     ensure!(actions == ["keep-added", "keep-changed", "create", "create"].map(|action| json!([action])), "{actions:?}");
     let next = command(&keys(&cluster, "restore / --prefix --revision 5 --overwrite --prune")?, "next")?;
+    ensure!(keys(&cluster, "restore / --prefix --revision 5 --overwrite --dry-run")?["applied"] == false);
     ensure_state(&cluster, "/added new /changed new /same old")?;
+    // The cluster is younger than this.
+    cluster.assert_fails(0, 1, &["keys", "list", "--at", "10m"], &["HistoryUnavailable"])?;
 
     change(&cluster, "put /raced theirs;put /unseen theirs")?;
     let applied: Value = serde_json::from_str(&cluster.sh(0, &format!("! {next} --output json"))?)?;

@@ -102,6 +102,35 @@ fn operator_can_remove_only_a_dead_member() -> Result<()> {
     cluster.finish(&base_log_gate())
 }
 
+#[test]
+fn members_are_selected_by_name_and_dry_runs_change_nothing() -> Result<()> {
+    let mut cluster = Cluster::bootstrap("names", EtcdVersion::V3_6, 3)?;
+    let leader = cluster.leader()?;
+    let follower = (leader + 1) % 3;
+    let status = cluster.status(follower)?;
+    let name = status["name"].as_str().context("no name")?;
+    let id = member_id(&status, &cluster.address(follower).to_string())?;
+
+    let defragmented = wait_for(WAIT_TIMEOUT, "the defragmentation", || cluster.run_ok(leader, &["defrag", name]))?;
+    ensure!(defragmented.lines().count() == 1 && defragmented.contains(id), "{defragmented}");
+    cluster.assert_prints(leader, &["why", name, "-o", "json"], &["defragment", id])?;
+    cluster.assert_fails(leader, 1, &["members", "remove", name, "-y"], &["MemberAlive: ", id])?;
+    cluster.assert_fails(leader, 2, &["defrag", "nobody"], &["no member is named"])?;
+    cluster.assert_prints(leader, &["pause", "--dry-run"], &["nothing was changed"])?;
+    cluster.etcdctl(leader, &["put", "still", "serving"])?;
+
+    let last = (leader + 2) % 3;
+    let last_status = cluster.status(last)?;
+    let last_name = last_status["name"].as_str().context("no name")?;
+    cluster.kill(follower)?;
+    cluster.kill(last)?;
+    let recover = ["recover", "--lost", name, "--lost", last_name, "--dry-run"];
+    let preview = wait_for(WAIT_TIMEOUT, "the recovery to be possible", || cluster.run_ok(leader, &recover))?;
+    ensure!(preview.contains("nothing was changed"), "{preview}");
+    ensure!(cluster.status(leader)?["lineage"]["state"] == "live");
+    cluster.finish(&base_log_gate())
+}
+
 /// T8: `e2d step-down` transfers leadership, and does nothing on a follower.
 #[test]
 fn step_down_transfers_leadership() -> Result<()> {

@@ -83,6 +83,7 @@ fn list_shows_every_object_with_its_state() {
         assert!(states.contains(&state), "{state}: {states:?}");
     }
     assert_eq!(json(&store, &["show", "newest"])["id"], good.id.to_string());
+    assert_eq!(json(&store, &["show", "latest"])["id"], good.id.to_string());
 }
 
 #[test]
@@ -135,7 +136,7 @@ fn verify_detects_corruption_and_records_it_on_a_node() {
     fs::create_dir_all(store.base().join("data/e2d")).unwrap();
     let identity = r#"{"format":1,"node":"00000000000000ab","machine":"m","mounted":false}"#;
     fs::write(store.base().join("data/e2d/identity"), identity).unwrap();
-    let output = e2d(&store, &["verify", "newest"]);
+    let output = e2d(&store, &["verify", "latest"]);
     assert_eq!((output.code, output.stderr.as_str()), (0, ""), "{output:#?}");
     assert_eq!(json(&store, &["list"])[0]["check"]["by"], "00000000000000ab");
 

@@ -90,7 +90,12 @@ pub(crate) fn a_secret_comes_back(laptop: &Laptop, name: &str) -> Result<()> {
     let before = read()?;
 
     laptop.kubectl(&["delete", "secret", name])?;
-    laptop.shell(&format!("control-plane undo --local --yes secret/{name}"))?;
+    laptop.shell(&format!("control-plane undo --local --yes --dry-run secret/{name}"))?;
+    ensure!(read().is_err(), "the dry run restored the Secret");
+    let [history, _] = laptop.shell(&format!("control-plane history --local --deleted secret {name}"))?;
+    ensure!(history.contains(name), "{history}");
+
+    laptop.shell(&format!("control-plane undo --local -y secret {name}"))?;
     assert_eq!(read()?, before);
     Ok(())
 }

@@ -51,3 +51,27 @@ fn mistakes_are_reported_before_anything_is_created() -> Result<()> {
     assert_eq!(changes(&account), []);
     account.finish()
 }
+
+#[test]
+fn dry_runs_write_nothing_and_both_json_flags_agree() -> Result<()> {
+    let account = Account::start("provision-dry-runs", Machines::Idle)?;
+    let writes = || account.cloud.calls().iter().filter(|call| call.is_write()).count();
+
+    assert_eq!(account.succeed(&["up", "--dry-run", "-y"])?.stdout, account.succeed(&["plan"])?.stdout);
+    assert_eq!(writes(), 0);
+
+    account.succeed(&["up", "-y", "--no-start"])?;
+    let before = writes();
+    let preview = account.succeed(&["down", "--delete-backups", "--dry-run", "-y"])?;
+    assert!(preview.stderr.contains("delete all backups") && preview.stdout.starts_with("dry run"), "{preview}");
+    assert_eq!(writes(), before);
+
+    for command in ["outputs", "status", "doctor"] {
+        let current = account.run(&[command, "-o", "json"])?;
+        let released = account.run(&[command, "--json"])?;
+        serde_json::from_str::<serde_json::Value>(&current.stdout)?;
+        assert_eq!((current.code, current.stdout), (released.code, released.stdout));
+    }
+    assert_eq!(account.run(&["outputs", "--show-secrets"])?.code, Some(2));
+    account.finish()
+}

@@ -56,15 +56,17 @@ fn a_restore_brings_back_a_deleted_object_and_can_be_undone_and_rerun() -> Resul
     let scratch = Scratch::new("local-restore")?;
     let shell = Shell::new(scratch.path())?;
     shell.run("control-plane local up; kubectl create configmap deleted")?;
-    let saved: Value = serde_json::from_str(&shell.run("control-plane local snapshot --output json")?)?;
+    let saved: Value = serde_json::from_str(&shell.run("control-plane snapshot --local --output json")?)?;
     let listed: Vec<Value> = serde_json::from_str(&shell.run("control-plane local snapshot list --output json")?)?;
     ensure!(saved["state"] == "verified" && listed.contains(&saved), "{saved} {listed:?}");
     shell.run("kubectl delete configmap deleted; kubectl create configmap later")?;
 
-    let restore = format!("control-plane local restore {}", saved["id"]);
+    let restore = format!("control-plane restore --local {}", saved["id"]);
     let preview = shell.run(&format!("{restore} --dry-run"))?;
     ensure!(preview.contains(&format!("all writes after revision {}", saved["revision"])), "{preview}");
+    ensure!(shell.run("control-plane restore --local latest --dry-run")?.contains("restore --local --revision "));
     for (command, code) in [
+        ("control-plane restore --local --at 10h --yes", "RestorePointUnavailable"),
         (restore.as_str(), "ConfirmationRequired"),
         ("control-plane local restore --at 2001-01-01T00:00:00Z --yes", "RestorePointUnavailable"),
         ("control-plane local restore --at yesterday --yes", "--at <TIME>"),

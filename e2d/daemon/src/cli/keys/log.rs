@@ -14,7 +14,7 @@ use std::ffi::OsString;
 #[derive(Debug, Args)]
 #[command(after_help = "The time of a change is that of its backup, usually less than two seconds later. To see the \
     state just before a change, subtract 1 from its revision.\n\n\
-    Example:\n  e2d keys log /app/ --prefix --deleted --since '1h ago'")]
+    Example:\n  e2d keys log /app/ --prefix --deleted --since 1h")]
 pub(super) struct LogArgs {
     /// Key, or prefix with --prefix
     key: OsString,

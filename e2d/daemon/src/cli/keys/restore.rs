@@ -22,6 +22,7 @@ use clap::Args;
 use e2d_backup::database::Change;
 use e2d_core::base::id::Revision;
 use e2d_etcd::client::VOLATILE_PREFIX;
+use e2d_terminal::conventions::{Flags as _, dry_run_by_default};
 use plan::{Action, Difference, Policy, Step};
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
@@ -39,6 +40,7 @@ const BACKUP_TIMEOUT: Duration = Duration::from_secs(15);
     --overwrite and --prune also apply to such a key.\n\n\
     Example:\n  e2d keys restore /app/ --prefix --at '10m ago'"
 )]
+#[command(arg = dry_run_by_default())]
 pub(super) struct RestoreArgs {
     /// Key, or prefix with --prefix
     key: OsString,
@@ -62,7 +64,7 @@ pub(super) struct RestoreArgs {
     #[arg(long)]
     force: bool,
     /// Write the keys
-    #[arg(long)]
+    #[arg(yes_flag())]
     yes: bool,
 }
 

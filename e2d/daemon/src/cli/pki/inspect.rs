@@ -5,6 +5,7 @@ use crate::cli::output::{self, Format};
 use camino::Utf8PathBuf;
 use clap::Args;
 use e2d_pki::inspect::{blocks, inspect, json, table};
+use e2d_terminal::conventions::Flags as _;
 use jiff::Timestamp;
 use std::io::IsTerminal as _;
 
@@ -16,8 +17,7 @@ pub struct InspectArgs {
     /// Files or directories to inspect
     #[arg(value_name = "PATH", default_value = ".")]
     pub paths: Vec<Utf8PathBuf>,
-    /// Output format
-    #[arg(long, short, value_name = "FORMAT", value_enum, default_value_t)]
+    #[arg(output_flag())]
     pub output: Format,
 }
 

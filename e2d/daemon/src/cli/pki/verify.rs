@@ -7,6 +7,7 @@ use crate::cli::output::{self, Format, Table};
 use camino::Utf8PathBuf;
 use clap::Args;
 use e2d_pki::inspect::{inspect, problems};
+use e2d_terminal::conventions::Flags as _;
 use jiff::Timestamp;
 use std::collections::BTreeSet;
 
@@ -21,8 +22,7 @@ pub struct VerifyArgs {
     /// IP and DNS SANs that every server certificate must have
     #[arg(long, value_name = "HOST,...", value_parser = hosts)]
     pub hosts: Option<Hosts>,
-    /// Output format
-    #[arg(long, short, value_name = "FORMAT", value_enum, default_value_t)]
+    #[arg(output_flag())]
     pub output: Format,
 }
 
