@@ -7,6 +7,7 @@ use super::context::Context;
 use super::event::Event;
 use crate::admin::{AdminService, Responder};
 use crate::code::Code;
+use crate::config::address::{Seed, SeedHost};
 use bytes::Bytes;
 use e2d_core::base::id::{BootId, NodeId};
 use e2d_core::observe::World;
@@ -308,16 +309,16 @@ async fn forward_queries(
     }
 }
 
+type ResolvedSeeds = BTreeMap<Seed, BTreeSet<SocketAddr>>;
+
 /// Keeps the gossip seeds current: configured, discovered and last known addresses.
 async fn update_seeds(context: Arc<Context>, gossip: Gossip, known: BTreeSet<SocketAddr>) {
-    use crate::config::address::SeedHost;
-
-    let mut names: BTreeMap<String, BTreeSet<SocketAddr>> = BTreeMap::new();
+    let mut names = ResolvedSeeds::new();
     let mut view = gossip.view();
     let mut discovered = context.discovered.subscribe();
     let mut recorded = context.stored_member_addresses.subscribe();
 
-    let all_seeds = |names: &BTreeMap<String, BTreeSet<SocketAddr>>| -> Vec<SocketAddr> {
+    let all_seeds = |names: &ResolvedSeeds| -> Vec<SocketAddr> {
         let configured = context.config.cluster.seeds().iter().filter_map(|seed| match seed.host {
             SeedHost::Ip(ip) => Some(SocketAddr::new(ip, seed.port)),
             SeedHost::Name(_) => None,
@@ -336,14 +337,7 @@ async fn update_seeds(context: Arc<Context>, gossip: Gossip, known: BTreeSet<Soc
         gossip.set_seeds(all_seeds(&names)).await;
 
         for seed in context.config.cluster.seeds() {
-            // A name that fails to resolve keeps its previous addresses.
-            let SeedHost::Name(name) = &seed.host else { continue };
-            let lookup = tokio::net::lookup_host((name.as_str(), seed.port));
-            match tokio::time::timeout(Duration::from_secs(5), lookup).await {
-                Ok(Ok(found)) => drop(names.insert(name.clone(), found.collect())),
-                Ok(Err(error)) => tracing::debug!(%error, name, "failed to resolve seed"),
-                Err(_) => tracing::debug!(name, "timed out resolving seed"),
-            }
+            resolve(seed, &mut names).await;
         }
         gossip.set_seeds(all_seeds(&names)).await;
 
@@ -356,11 +350,34 @@ async fn update_seeds(context: Arc<Context>, gossip: Gossip, known: BTreeSet<Soc
     }
 }
 
+/// Looks up a seed's host name. If that fails, the seed keeps its previous addresses.
+async fn resolve(seed: &Seed, resolved: &mut ResolvedSeeds) {
+    let SeedHost::Name(name) = &seed.host else { return };
+
+    let lookup = tokio::net::lookup_host((name.as_str(), seed.port));
+    match tokio::time::timeout(Duration::from_secs(5), lookup).await {
+        Ok(Ok(found)) => drop(resolved.insert(seed.clone(), found.collect())),
+        Ok(Err(error)) => tracing::debug!(%error, name, "failed to resolve seed"),
+        Err(_) => tracing::debug!(name, "timed out resolving seed"),
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
     use e2d_core::base::time::Moment;
     use e2d_gossip::Peer;
+
+    #[tokio::test]
+    async fn seeds_with_one_host_name_keep_all_their_ports() {
+        let mut resolved = ResolvedSeeds::new();
+        for port in [7980, 7981] {
+            resolve(&Seed { host: SeedHost::Name("localhost".into()), port }, &mut resolved).await;
+        }
+
+        let ports: BTreeSet<u16> = resolved.values().flatten().map(SocketAddr::port).collect();
+        assert_eq!(ports, BTreeSet::from([7980, 7981]));
+    }
 
     /// S13 S20: a node that restarts at another address briefly has two gossip entries, but counts once.
     #[test]
