@@ -22,7 +22,7 @@ pub(crate) fn failed_checks(account: &Account) -> Result<BTreeMap<String, String
     Ok(checks.iter().map(|check| (check["name"].as_str().unwrap().into(), check["message"].to_string())).collect())
 }
 
-/// Creates an agent group of the cluster, and returns the ID of its one instance.
+/// Creates a node group of the cluster, and returns the ID of its one instance.
 pub(crate) fn create_agents(account: &Account) -> Result<String> {
     create_group(account, AGENT_GROUP, CLUSTER)
 }
