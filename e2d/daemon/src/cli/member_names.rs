@@ -8,6 +8,7 @@ use super::members::{MembersArgs, MembersVerb};
 use super::site::SiteArgs;
 use super::{Command, rpc};
 use crate::proto::Member;
+use crate::status::names::split;
 use clap::builder::{NonEmptyStringValueParser, TypedValueParser as _};
 use clap::error::ErrorKind;
 use clap::{Arg, ArgMatches};
@@ -77,7 +78,9 @@ fn known_members(site: &SiteArgs) -> Result<Vec<Member>, Failure> {
 /// A name such as `db1` is also a valid ID. A current member's ID comes first, then its name, then any other ID.
 fn find(text: &str, members: &[Member]) -> Result<MemberId, String> {
     let id_of = |member: &Member| member.id.parse::<MemberId>().ok();
-    let named: Vec<MemberId> = members.iter().filter(|member| member.name == text).filter_map(id_of).collect();
+    // etcd's member name is the node's `--name` followed by its node ID.
+    let has_name = |member: &&Member| member.name == text || split(&member.name).is_some_and(|(name, _)| name == text);
+    let named: Vec<MemberId> = members.iter().filter(has_name).filter_map(id_of).collect();
 
     if let Ok(id) = text.parse::<MemberId>() {
         let is_current = members.iter().any(|member| id_of(member) == Some(id));
@@ -104,7 +107,7 @@ mod tests {
 
     #[test]
     fn a_name_must_be_unique_and_never_shadows_a_current_id() {
-        let members = [("a1", "etcd-1"), ("a2", "db1"), ("a3", "a1"), ("a4", "twin"), ("a5", "twin")]
+        let members = [("a1", "etcd-1-00000000000000f1"), ("a2", "db1"), ("a3", "a1"), ("a4", "twin"), ("a5", "twin")]
             .map(|(id, name)| Member { id: id.into(), name: name.into(), ..Member::default() });
 
         for (text, id) in [("etcd-1", 0xa1), ("db1", 0xa2), ("a1", 0xa1), ("77", 0x77)] {
