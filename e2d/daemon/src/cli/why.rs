@@ -103,6 +103,9 @@ impl WhyArgs {
             note("routine steps are hidden; add --all to show them");
         }
         report_gaps(&summary.gaps);
+        for name in &summary.departed {
+            note(&format!("missing decisions of {}: it is unreachable and not a member", name.escape_debug()));
+        }
         Ok(())
     }
 

@@ -32,6 +32,7 @@ pub(super) struct View<'a> {
     /// The decisions including routine steps; empty if there are no such steps.
     steps: Vec<DecisionRow<'a>>,
     gaps: &'a [Gap],
+    departed: &'a [String],
 }
 
 #[derive(Debug, Serialize)]
@@ -80,6 +81,7 @@ pub(super) fn of(observed: &Observed) -> View<'_> {
         decisions: decisions(observed, |row| !row.is_routine),
         steps: if has_routine_steps { decisions(observed, |_| true) } else { Vec::new() },
         gaps: &timeline.gaps,
+        departed: &timeline.departed,
     }
 }
 

@@ -17,6 +17,15 @@ pub(crate) struct Node {
     pub(crate) is_local: bool,
 }
 
+impl Node {
+    /// Returns whether the node is unreachable and known not to be a member, as after its replacement.
+    pub(super) fn has_departed(&self, status: &StatusReply) -> bool {
+        let is_unreachable = self.peer.as_ref().is_some_and(|peer| !peer.alive);
+        let is_member = self.member.is_some() || status.members.iter().any(|member| member.name.ends_with(&self.id));
+        is_unreachable && !is_member && !status.members.is_empty()
+    }
+}
+
 /// Lists all known nodes, starting with the local one.
 pub(crate) fn nodes(status: &StatusReply, saved: &[StoredMember]) -> Vec<Node> {
     let node = |id: &str, name: &str, fallback: &str| {
@@ -54,6 +63,17 @@ fn shorten_names(nodes: &mut [Node]) {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_an_unreachable_node_that_is_not_a_member_has_departed() {
+        let peer = |id: &str, alive| Peer { node: id.into(), alive, ..Peer::default() };
+        let peers = vec![peer("down", false), peer("spare", true), peer("removed", false)];
+        let members = vec![crate::proto::Member { name: "db-down".into(), ..Default::default() }];
+        let status = StatusReply { members, peers, ..StatusReply::default() };
+
+        let departed = nodes(&status, &[]).into_iter().filter(|node| node.has_departed(&status));
+        assert_eq!(departed.map(|node| node.id).collect::<Vec<_>>(), ["removed"]);
+    }
 
     #[test]
     fn only_ambiguous_names_keep_their_node_id() {

@@ -24,6 +24,8 @@ pub(crate) struct Summary {
     /// Oldest first.
     pub(crate) rows: Vec<Row>,
     pub(crate) gaps: Vec<Gap>,
+    /// The names of the unreachable nodes that are not members. Their logs are missing too, but need no action.
+    pub(crate) departed: Vec<String>,
     pub(crate) names: DisplayNames,
 }
 
@@ -41,9 +43,13 @@ pub(crate) async fn summarize(
     request: &DecisionsRequest,
     on_disk: Result<Vec<Entry>, String>,
 ) -> Summary {
+    let (departed, nodes): (Vec<Node>, Vec<Node>) = nodes.iter().cloned().partition(|node| node.has_departed(status));
     let (timeline, waits) =
-        tokio::join!(collect(daemon.clone(), nodes, request, on_disk), current_waits(daemon, nodes));
-    Summary::of(timeline, status, waits, request.last as usize, Timestamp::now())
+        tokio::join!(collect(daemon.clone(), &nodes, request, on_disk), current_waits(daemon, &nodes));
+
+    let mut summary = Summary::of(timeline, status, waits, request.last as usize, Timestamp::now());
+    summary.departed = departed.iter().map(|node| summary.names.apply(&node.name)).collect();
+    summary
 }
 
 async fn current_waits(daemon: Option<AdminClient<Channel>>, nodes: &[Node]) -> CurrentWaits {
@@ -104,7 +110,7 @@ impl Summary {
             gap.name = names.apply(&gap.name);
             gap.cause = names.apply(&gap.cause);
         }
-        Self { rows: all, gaps, names }
+        Self { rows: all, gaps, departed: Vec::new(), names }
     }
 
     /// Selects `last` rows, oldest first: the ongoing waits however old they are, and then the newest of the rest.
