@@ -91,13 +91,16 @@ pub(super) async fn follow(
 ) -> Result<(), Failure> {
     let pauses = kind == Will::Pause;
     let mut progress = Progress::start();
+
     loop {
         let status = rpc::status(socket).await?;
         let lineage = status.lineage.clone().unwrap_or_default();
         let Lineage { epoch, state, .. } = &lineage;
+
+        let has_seen_request = lineage.seq >= seq;
         let is_open = status.serves && status.etcd == "open";
         let is_done = if pauses { state == "paused" } else { state == "live" && is_open };
-        if lineage.seq >= seq && is_done {
+        if has_seen_request && is_done {
             if pauses {
                 wait_for_replica(socket, status.clone(), &mut progress, timeout).await;
             }
@@ -106,15 +109,19 @@ pub(super) async fn follow(
                 Format::Table => outcome(&status, &lineage, is_store_local(&status, socket)),
             });
         }
-        if lineage.seq >= seq && pauses && state == "live" {
+
+        let is_superseded = has_seen_request && pauses && state == "live";
+        if is_superseded {
             let hint = "run `e2d why` to find the request";
             return Err(Failure::failed_with_hint(SupersededError(*epoch), hint).reason(Code::RequestSuperseded));
         }
+
         let step = status.waiting.first().map(|wait| &wait.reason).or(status.acts.first());
         // Actions start with the name of the planner's decision, which means nothing to the caller.
         let action = status.acts.first().and_then(|line| line.split_once(": ")).map(|(_, action)| action);
         let detail = render::waits(&status).first().map(String::as_str).or(action).map(|line| format!("; {line}"));
         let message = format!("epoch {epoch} is {state}{}", detail.unwrap_or_default());
+
         if !progress.wait_to_poll(&format!("{epoch} {state} {step:?}"), &message, timeout).await {
             return Err(rpc::timed_out(timeout, &message));
         }

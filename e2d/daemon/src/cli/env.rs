@@ -54,12 +54,14 @@ impl EnvArgs {
         let given = self.site.raw_config(std::env::vars_os()).read_file().map_err(config::InvalidConfigError::from)?;
         let mut access = config::client_access(&given)?;
         super::print_warnings(&given);
+
         let socket = self.site.socket(&access.site);
         let endpoints = match rpc::block_on(rpc::status(&socket)) {
             Ok(reply) => {
                 if let (None, Some(files)) = (&access.authority, &reply.client_files) {
                     access.authority = Some(files.authority.clone().into());
-                    let (cert, key) = (files.certificate.clone().into(), files.key.clone().into());
+                    let cert = files.certificate.clone().into();
+                    let key = files.key.clone().into();
                     access.server = Some(KeyPair { cert, key });
                 }
                 endpoints_from_daemon(&reply, &access)
@@ -68,10 +70,12 @@ impl EnvArgs {
             Err(_) => endpoints_from_disk(&disk::recall(&access.site.data_dir)?, &access),
         };
         let endpoints = if endpoints.is_empty() { vec![local_endpoint(&access)] } else { endpoints };
+
         let variables = variables(&endpoints, &access).map_err(|error| {
             let hint = "pass the daemon's configuration with --config FILE or E2D_CONFIG";
             Failure::with_hint(Exit::BadConfiguration, error, hint).reason(Code::ClientCertificateMissing)
         })?;
+
         print(&match self.output {
             Format::Table => for_shell(&variables).map_err(|error| Failure::failed(error).reason("OutputFailed"))?,
             Format::Json => {

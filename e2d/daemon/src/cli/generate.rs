@@ -98,7 +98,7 @@ fn command_reference() -> String {
 
 /// Returns the key declarations as JSON.
 fn table() -> serde_json::Value {
-    let key = |key: &crate::config::key::Decl| {
+    let to_json = |key: &crate::config::key::Decl| {
         serde_json::json!({
             "name": key.name,
             "flags": key.flags().collect::<Vec<_>>(),
@@ -123,5 +123,6 @@ fn table() -> serde_json::Value {
             "secret": key.secret,
         })
     };
-    keys::all().map(key).collect()
+
+    keys::all().map(to_json).collect()
 }

@@ -272,14 +272,17 @@ impl SnapshotArgs {
     }
 
     pub(super) fn execute_with(&self, point: &ExportPoint) -> Result<(), Failure> {
-        if matches!(self.verb, SnapshotVerb::Save) && self.save_file.0.is_none() {
+        let saves_to_store = matches!(self.verb, SnapshotVerb::Save) && self.save_file.0.is_none();
+        if saves_to_store {
             return save::save(&self.store.site, self.output);
         }
+
         until_interrupted(async {
             let site = self.store.site().await?;
             if let (SnapshotVerb::Save, Some(file)) = (&self.verb, &self.save_file.0) {
                 return save_file::save(&site, file, self.output).await;
             }
+
             match &self.verb {
                 SnapshotVerb::Copy(args) => return Box::pin(args.copy(&self.store.site, &site, self.output)).await,
                 SnapshotVerb::Rewrap => return Box::pin(rewrap::rewrap_all(&self.store.site, site, self.output)).await,
@@ -289,6 +292,7 @@ impl SnapshotArgs {
                 }
                 _ => {}
             }
+
             let catalog = Catalog::open(&site).await?;
             match &self.verb {
                 SnapshotVerb::Show { archive } => {
@@ -306,6 +310,7 @@ impl SnapshotArgs {
                 SnapshotVerb::Export { archive, to } => {
                     Box::pin(export::export(self, &site, &catalog, archive, point, to)).await
                 }
+                // Only `List` gets here: the others have returned above.
                 SnapshotVerb::List
                 | SnapshotVerb::Save
                 | SnapshotVerb::Rewrap

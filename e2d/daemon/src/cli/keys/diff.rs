@@ -34,28 +34,38 @@ impl DiffArgs {
         let from = self.revision.resolve(history, self.revision.or(self.from)?).await?;
         let to = self.revision.resolve(history, self.to).await?;
         history.check_revision(to).await?;
-        let (mut old, mut new) = (history.state(from, &range).await?, history.state(to, &range).await?);
+
+        let mut old = history.state(from, &range).await?;
+        let mut new = history.state(to, &range).await?;
         let mut rows = Rows::new(args.output, "keys", "CHANGE   KEY");
-        let (mut added, mut changed, mut deleted) = (0_u64, 0_u64, 0_u64);
+        let mut added = 0_u64;
+        let mut changed = 0_u64;
+        let mut deleted = 0_u64;
+
+        // Walk both states in key order.
         while let Some(key) = old.peek().into_iter().chain(new.peek()).map(|put| &put.key).min().cloned() {
             let puts = [old.take(&key)?, new.take(&key)?];
             let (change, count) = match &puts {
                 [None, _] => ("added", &mut added),
                 [_, None] => ("deleted", &mut deleted),
                 [Some(before), Some(after)] => {
-                    if before == after || (before.lease == after.lease && old.value(before)? == new.value(after)?) {
+                    let is_unchanged =
+                        before == after || (before.lease == after.lease && old.value(before)? == new.value(after)?);
+                    if is_unchanged {
                         continue;
                     }
                     ("changed", &mut changed)
                 }
             };
             *count += 1;
+
             let object = || {
                 let [before, after] = puts.map(|put| put.map(|put| put_json(&put, None)));
                 with_key(json!({"change": change, "before": before, "after": after}), &key)
             };
             rows.push(|| format!("{change:7}  {}", escape(&key)), object);
         }
+
         rows.finish(&json!({"from_revision": from, "to_revision": to}))?;
         note(&format!("from revision {from} to {to}: {added} added, {changed} changed, {deleted} deleted"));
         Ok(())

@@ -43,14 +43,18 @@ impl LogArgs {
             Some(Time::Timestamp(time)) => history.log_start_at(time).await?,
             since => self.revision.resolve(history, since).await?,
         };
+
         let mut rows = Rows::new(args.output, "events", "TIME                     REVISION  EVENT       BYTES  KEY");
         let print = |time, event: Event| {
-            if !(self.deleted && matches!(&event, Event::Change(change, _) if !change.is_delete)) {
+            let is_filtered_out = self.deleted && matches!(&event, Event::Change(change, _) if !change.is_delete);
+            if !is_filtered_out {
                 rows.push(|| line(time, &event), || object(time, &event));
             }
         };
-        let until = history.log(after, &range, if self.values { Detail::Values } else { Detail::Changes }, print).await;
+        let detail = if self.values { Detail::Values } else { Detail::Changes };
+        let until = history.log(after, &range, detail, print).await;
         let until = until.inspect_err(|_| rows.flush())?;
+
         if rows.is_empty() {
             note(if self.prefix {
                 "no change matches"
@@ -59,8 +63,9 @@ impl LogArgs {
             });
         }
         rows.finish(&json!({"from_revision": after, "to_revision": until}))?;
-        let limit =
-            if since.is_none() && after.0 > 1 { "; the deltas just before these are expired or missing" } else { "" };
+
+        let is_truncated = since.is_none() && after.0 > 1;
+        let limit = if is_truncated { "; the deltas just before these are expired or missing" } else { "" };
         note(&format!("searched the changes from revision {after} to {until}{limit}"));
         Ok(())
     }

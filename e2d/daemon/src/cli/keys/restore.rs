@@ -82,6 +82,7 @@ impl RestoreArgs {
         let mut live = connect(args, site, history).await?;
         // Fail before the download if etcd refuses the caller.
         live.scan(&range, self.preview_revision).await?;
+
         let revision = self.revision.resolve(history, self.revision.or(self.at)?).await?;
         let mut past = history.state(revision, &range).await?;
         let mut plan = self.plan(history, &mut live, &mut past, &range).await?;
@@ -89,23 +90,25 @@ impl RestoreArgs {
         let has_writes = plan.actions.iter().any(|action| action.is_write());
         let command = |revision, policy, matching| self.command(args, &range, revision, policy, matching);
         let reverse = Policy::undoing(|action| plan.actions.contains(&action));
-        let undo = (has_writes && self.yes).then(|| command(plan.revision, reverse, Some(revision.0)));
-        let next = (has_writes && !self.yes).then(|| {
-            format!(
-                "{} --preview-revision {} --yes",
-                command(revision.0, self.policy, self.matching_revision),
-                plan.revision
-            )
-        });
+        let undo = if has_writes && self.yes { Some(command(plan.revision, reverse, Some(revision.0))) } else { None };
+        let next = if has_writes && !self.yes {
+            let again = command(revision.0, self.policy, self.matching_revision);
+            Some(format!("{again} --preview-revision {} --yes", plan.revision))
+        } else {
+            None
+        };
+
         if let Some(undo) = &undo {
-            if plan.actions.contains(&Action::Overwrite) || plan.actions.contains(&Action::Delete) {
+            let is_destructive = plan.actions.contains(&Action::Overwrite) || plan.actions.contains(&Action::Delete);
+            if is_destructive {
                 wait_for_backup(site, plan.revision).await?;
             }
             let again = command(revision.0, self.policy, self.matching_revision);
             note(&format!("writing keys; if this is interrupted, continue with `{again}`, or undo it with `{undo}`"));
         }
 
-        let (mut rows, mut counts) = (Rows::new(args.output, "keys", "ACTION         KEY"), BTreeMap::new());
+        let mut rows = Rows::new(args.output, "keys", "ACTION         KEY");
+        let mut counts = BTreeMap::new();
         while let batch @ [_, ..] = &mut apply::next_batch(&mut plan.steps)?[..] {
             if self.yes {
                 apply::apply(&live, &mut past, batch).await?;
@@ -116,20 +119,25 @@ impl RestoreArgs {
             }
             rows.flush();
         }
+
         rows.finish(&json!({
             "revision": revision, "preview_revision": plan.revision, "applied": self.yes, "next": next, "undo": undo,
         }))?;
         if args.output == Format::Table {
-            let last = next
-                .map(|next| format!("Nothing was written.\nNext: {next}\n"))
-                .or(undo.map(|undo| format!("Undo: {undo}\n")));
-            print(&format!("{}{}", self.summary(revision, &counts), last.unwrap_or_default()))?;
+            let footer = match (next, undo) {
+                (Some(next), _) => format!("Nothing was written.\nNext: {next}\n"),
+                (None, Some(undo)) => format!("Undo: {undo}\n"),
+                (None, None) => String::new(),
+            };
+            print(&format!("{}{footer}", self.summary(revision, &counts)))?;
         }
-        counts.get(&Action::Conflict).map_or(Ok(()), |count| {
+
+        if let Some(count) = counts.get(&Action::Conflict) {
             let message = format!("{count} of the keys changed after the preview; only the others were restored");
             let hint = "preview again, without --yes and --preview-revision";
-            Err(Failure::boxed(Exit::Failed, message.into(), Some(hint.into())).reason(Code::KeyConflict))
-        })
+            return Err(Failure::boxed(Exit::Failed, message.into(), Some(hint.into())).reason(Code::KeyConflict));
+        }
+        Ok(())
     }
 
     async fn plan(
@@ -144,18 +152,24 @@ impl RestoreArgs {
             None => None,
         };
         let mut scan = live.scan(range, self.preview_revision).await?;
-        let (mut steps, mut actions) = (Sorter::new(&history.scratch), BTreeSet::new());
+        let mut steps = Sorter::new(&history.scratch);
+        let mut actions = BTreeSet::new();
+
+        // Walk the past and live states in key order.
         while let Some(key) =
             past.peek().map(|put| &put.key).into_iter().chain(scan.peek().map(|now| &now.key)).min().cloned()
         {
-            let (put, current) = (past.take(&key)?, scan.take(live, &key).await?);
+            let put = past.take(&key)?;
+            let current = scan.take(live, &key).await?;
             if key.starts_with(VOLATILE_PREFIX.as_bytes()) {
                 continue;
             }
+
             let Some(difference) = compare(live, past, put.as_ref(), current.as_ref()).await? else { continue };
             if let Some(required) = &mut required {
                 let put = required.take(&key)?;
-                if compare(live, required, put.as_ref(), current.as_ref()).await?.is_some() {
+                let differs_from_required = compare(live, required, put.as_ref(), current.as_ref()).await?.is_some();
+                if differs_from_required {
                     continue;
                 }
             }
@@ -167,11 +181,13 @@ impl RestoreArgs {
             if action.is_write() {
                 self.check_not_kubernetes(&key)?;
             }
+
             actions.insert(action);
             let expected_revision = current.map_or(0, |current| current.mod_revision);
             let step = Step { key, action: action.into(), past: put, expected_revision, is_lease_expired };
             steps.push(step).map_err(HistoryError::File)?;
         }
+
         Ok(Plan { steps: steps.finish().map_err(HistoryError::File)?, actions, revision: scan.revision() })
     }
 

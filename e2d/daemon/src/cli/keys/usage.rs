@@ -83,6 +83,7 @@ impl UsageArgs {
             prefix: group(&change.key, range.start.len(), self.depth).into(),
             ..Usage::default()
         };
+
         let mut parts = Sorter::new(&history.scratch);
         let mut state = history.state(latest.revision, range).await?;
         while let Some(put) = state.next()? {
@@ -94,6 +95,7 @@ impl UsageArgs {
             Err(HistoryError::NotCovered { .. } | HistoryError::Clock { .. }) => (history.log_start().await?, None),
             Err(error) => return Err(error),
         };
+
         let mut pushed = Ok(());
         let count_write = |time, event| {
             start.get_or_insert(time);
@@ -107,7 +109,8 @@ impl UsageArgs {
         history.log(after, &KeyRange::ALL, Detail::Overview, count_write).await?;
         pushed?;
 
-        let (mut parts, mut totals) = (parts.finish()?, Sorter::new(&history.scratch));
+        let mut parts = parts.finish()?;
+        let mut totals = Sorter::new(&history.scratch);
         while let Some(mut total) = parts.next()? {
             while let Some(part) = parts.peek().filter(|part| part.prefix == total.prefix) {
                 total.keys += part.keys;
@@ -118,7 +121,10 @@ impl UsageArgs {
             }
             totals.push(Usage { rank: u64::MAX - total.bytes, ..total })?;
         }
-        Ok((totals.finish()?, start.map_or(0, |start| latest.time.duration_since(start).as_secs()).max(1) as u64))
+
+        let totals = totals.finish()?;
+        let seconds = start.map_or(0, |start| latest.time.duration_since(start).as_secs());
+        Ok((totals, seconds.max(1) as u64))
     }
 }
 

@@ -66,12 +66,15 @@ impl SecretsArgs {
             for object in passed_over {
                 output::note(&format!("skipping newer backup {object}: it is encrypted with another master key"));
             }
+
             check_ca_pairs(&self.secret_store(), &secrets).await.map_err(|error| {
                 let hint = "restore into an empty directory, and compare it with the existing files";
                 Failure::failed_with_hint(error, hint).reason(Code::SecretsMismatch)
             })?;
+
             let mut table = Table::new(&["FILE", "RESULT"]);
             for (name, text) in &secrets {
+                // A file with an unknown name is private.
                 let is_private = names().all(|(known, is_private)| known != *name || is_private);
                 let written = self.secret_store().create(name, text.as_bytes(), is_private).await;
                 let written = written.map_err(failure(RunCode::LocalWriteFailed))?;

@@ -235,14 +235,16 @@ impl RenewArgs {
         let found = renew::find(&self.paths);
         let mut table = Table::new(&["CERTIFICATE", "RESULT", "STATE"]);
         let mut all_good = found.unusable.is_empty() && found.unseen.is_empty();
+
         for (path, why) in found.unseen {
             table.row([path.into_string(), "not scanned".into(), why]);
         }
         for error in found.unusable {
             table.row([String::new(), "skipped".into(), format!("unusable CA: {error}")]);
         }
+
         for (path, state) in renew::run(&found.leaves, &found.issuers, now) {
-            let (what, state) = match state {
+            let (result, state) = match state {
                 RenewalResult::Left { why, is_due } => {
                     all_good &= !is_due;
                     ("skipped", why)
@@ -253,13 +255,14 @@ impl RenewArgs {
                 }
                 RenewalResult::Seen(outcome) => {
                     all_good &= outcome.plan.report.iter().all(|(_, verdict)| is_good(verdict));
-                    let what = if outcome.done.is_empty() { "kept" } else { "issued" };
+                    let result = if outcome.done.is_empty() { "kept" } else { "issued" };
                     let verdicts = outcome.plan.report.iter().map(|(_, verdict)| verdict.to_string());
-                    (what, verdicts.chain(outcome.done.iter().map(replacement_reason)).collect())
+                    (result, verdicts.chain(outcome.done.iter().map(replacement_reason)).collect())
                 }
             };
-            table.row([path.into_string(), what.into(), state]);
+            table.row([path.into_string(), result.into(), state]);
         }
+
         output::print(&table.wrapped())?;
         require_all_good(all_good, RunCode::CertificateRenewalFailed)
     }

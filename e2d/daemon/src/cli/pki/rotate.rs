@@ -65,6 +65,7 @@ impl RotateArgs {
                  CA until it restarts",
             ),
         };
+
         let changed = rotate::step(&files, step, self.key_type.into(), now).map_err(failure(Code::CaRotationFailed))?;
         let state = if changed { "" } else { " (unchanged)" };
         output::print(&format!("{}: {done}{state}\nnext: {next}\n", self.ca_cert))

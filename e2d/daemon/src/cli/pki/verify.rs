@@ -36,12 +36,16 @@ struct NoCertificatesError;
 
 impl VerifyArgs {
     pub(super) fn execute(&self, now: Timestamp) -> Result<(), Failure> {
-        let hosts = self.hosts.clone().map_or_else(BTreeSet::new, |Hosts(hosts)| hosts);
+        let hosts = match &self.hosts {
+            Some(Hosts(hosts)) => hosts.clone(),
+            None => BTreeSet::new(),
+        };
         let inspection = inspect(&self.paths, now);
         if inspection.files.is_empty() {
             let hint = "pass the certificate files or their directories";
             return Err(Failure::failed_with_hint(NoCertificatesError, hint).reason(Code::CertificateNotFound));
         }
+
         let problems = problems(&inspection, &hosts, now);
         if self.output == Format::Json {
             output::print(&output::json(&problems)?)?;
@@ -52,6 +56,7 @@ impl VerifyArgs {
             }
             output::print(&table.wrapped())?;
         }
+
         let hint =
             "`e2d pki renew` reissues certificates that are expiring or not yet valid; `e2d pki inspect` shows details";
         match problems.len() {

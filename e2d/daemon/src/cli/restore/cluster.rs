@@ -27,10 +27,12 @@ pub(super) async fn restore(args: &RestoreArgs, site: &Site, catalog: &Catalog) 
         return Err(Failure::failed_with_hint(NoLineageError { store: catalog.store.describe() }, hint)
             .reason(CoreCode::LineageMissing));
     };
+
     let source = args.source(catalog).await?;
     let needs_override = auth::check(catalog, site, &source.listed.archive, args.allow_auth_rollback).await?;
     let socket = args.store.site.socket(site);
     let running = rpc::status(&socket).await?;
+
     let request = EndRequest {
         will: Will::Restore.into(),
         lost: args.lost.iter().map(ToString::to_string).collect(),
@@ -43,12 +45,14 @@ pub(super) async fn restore(args: &RestoreArgs, site: &Site, catalog: &Catalog) 
     if needs_override && reply.ordered {
         auth::allow(catalog, &source.listed.archive).await?;
     }
+
     let mut preview = Preview::new(args, catalog, &source, Some(&running));
     preview.before = vec![format!("lineage {}, epoch {}, {}", lineage.lineage, lineage.epoch, lineage.state)];
     preview.before.extend(lineage.members.iter().map(|member| describe(member, &running)));
     preview.after = vec![reply.what.clone()];
     preview.done = reply.ordered;
     print(&preview.render(args.output)?)?;
+
     if !reply.ordered {
         note("nothing was changed; add --yes to restore");
         return Ok(());

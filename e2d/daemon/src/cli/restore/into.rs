@@ -56,33 +56,39 @@ pub(super) async fn restore(
     catalog: &Catalog,
     directory: &Utf8Path,
 ) -> Result<(), Failure> {
-    let bad = |error: IntoError, hint: &str| Failure::with_hint(Exit::BadConfiguration, error, hint);
+    let misconfigured = |error: IntoError, hint: &str| Failure::with_hint(Exit::BadConfiguration, error, hint);
     let directory = camino::absolute_utf8(directory).map_err(|error| {
         Failure::with_hint(Exit::BadConfiguration, error, "use an absolute path in --into")
             .reason(CoreCode::RestoreFailed)
     })?;
+
     let is_data_dir = is_same_directory(&directory, &site.data_dir);
     let hint = if is_data_dir { DATA_DIR_HINT } else { "set --into to a new or empty directory" };
     let before = check_empty(&directory, hint)?;
+
     // With --snapshot-url on the command line, the node itself may be configured with another store.
-    if is_data_dir && !args.store.has_url_flag() && catalog.lineage()?.is_some() {
+    let belongs_to_cluster = is_data_dir && !args.store.has_url_flag() && catalog.lineage()?.is_some();
+    if belongs_to_cluster {
         let error = IntoError::DataDir { directory, store: catalog.store.describe() };
         return Err(Failure::failed_with_hint(error, DATA_DIR_HINT).reason(Code::RestoreIntoDataDir));
     }
+
     let source = args.source(catalog).await?;
     auth::check(catalog, site, &source.listed.archive, args.allow_auth_rollback).await?;
+
     let found = catalog.find_binaries(site).await;
     let binaries = found.and_then(|binaries| binaries.restore);
     let hint = "install etcd and etcdutl (3.5.10 or newer, even for an older etcd) in PATH or --etcd-bin-dir";
-    let binaries =
-        binaries.map_err(|error| bad(IntoError::Binaries(error), hint).reason(RunCode::RestoreToolUnavailable))?;
-    let running = rpc::status(&args.store.site.socket(site)).await.ok();
+    let binaries = binaries
+        .map_err(|error| misconfigured(IntoError::Binaries(error), hint).reason(RunCode::RestoreToolUnavailable))?;
 
+    let running = rpc::status(&args.store.site.socket(site)).await.ok();
     let bump = bump(catalog, source.listed)?;
     let bumped_revision = source.revision.0.saturating_add(i64::try_from(bump).unwrap_or(i64::MAX));
+
     let mut preview = Preview::new(args, catalog, &source, running.as_ref());
-    preview.before =
-        vec![format!("{directory} {}", if before == InitialState::Absent { "does not exist" } else { "is empty" })];
+    let state = if before == InitialState::Absent { "does not exist" } else { "is empty" };
+    preview.before = vec![format!("{directory} {state}")];
     preview.after = vec![
         format!(
             "{directory} contains a new single-member cluster at revision {bumped_revision}, with history compacted"
@@ -91,10 +97,12 @@ pub(super) async fn restore(
         "`e2d run` on this directory needs a new, empty backup store, because the copy is a separate cluster"
             .to_owned(),
     ];
+
     if args.yes {
         create_data_dir(catalog, &source, &binaries, &directory, before, bump).await?;
         preview.done = true;
     }
+
     print(&preview.render(args.output)?)?;
     if args.yes || args.dry_run {
         return Ok(());
@@ -176,6 +184,7 @@ async fn create_data_dir(
     let launch = standalone_launch(directory).map_err(IntoError::Url).map_err(failure(CoreCode::RestoreFailed))?;
     let state_dir = datadir::state_dir(directory);
     let cleanup = Cleanup { launch: &launch, database: state_dir.join(RESTORED_DATABASE), before };
+
     for directory in [directory, &state_dir] {
         durable::private_dir(directory).map_err(|source| {
             let hint = "check the permissions of the parent directory";
@@ -183,6 +192,7 @@ async fn create_data_dir(
                 .reason(CoreCode::RestoreFailed)
         })?;
     }
+
     let is_verified = source.listed.verified.is_some();
     let backup = Backup {
         store: &catalog.store,
@@ -193,6 +203,7 @@ async fn create_data_dir(
         packs: Packs::Use,
     };
     let restored = backup.restore(binaries, &launch, &cleanup.database, bump, &AtomicU64::new(0)).await;
+
     restored.map(drop).map_err(|error| {
         let exit = match &error {
             RestoreBackupError::Fetch(FetchError::NoSpace { .. } | FetchError::File { .. })

@@ -43,21 +43,23 @@ impl Preview {
     ) -> Self {
         let listed = source.listed;
         let manifest = &listed.archive.manifest;
-        let what = listed.verified.as_ref().map_or_else(
-            || format!("revision {} or later, not verified", manifest.revision),
-            |check| summary(&check.outcome),
-        );
+
+        let contents = match &listed.verified {
+            Some(check) => summary(&check.outcome),
+            None => format!("revision {} or later, not verified", manifest.revision),
+        };
         let changes = match source.revision {
             revision if revision > listed.revision() => format!("; plus deltas to revision {revision}"),
             _ => String::new(),
         };
         let at = args.at.map(|at| format!("; the state at {at:.0}")).unwrap_or_default();
+
         let is_copy = args.target.into.is_some();
         Self {
             archive: listed.archive.id,
             epoch: manifest.epoch,
             revision: source.revision,
-            holds: format!("{what}; taken {:.0} in epoch {}{changes}{at}", manifest.created_at, manifest.epoch),
+            holds: format!("{contents}; taken {:.0} in epoch {}{changes}{at}", manifest.created_at, manifest.epoch),
             before: Vec::new(),
             after: Vec::new(),
             lost: excluded(catalog, source, running, is_copy),
@@ -90,20 +92,24 @@ fn excluded(catalog: &Catalog, source: &Source<'_>, running: Option<&StatusReply
     } else {
         format!("all writes after revision {}", source.revision)
     }];
+
     let position =
         |listed: &ListedSnapshot| (listed.archive.manifest.epoch, catalog.contents.reachable_revision(listed));
-    let same = catalog.contents.archives.iter().filter(|listed| listed.archive.manifest.lineage == manifest.lineage);
-    if let Some(newest) =
-        same.max_by_key(|listed| position(listed)).filter(|newest| position(newest) > (manifest.epoch, source.revision))
+    let same_lineage =
+        catalog.contents.archives.iter().filter(|listed| listed.archive.manifest.lineage == manifest.lineage);
+    if let Some(newest) = same_lineage.max_by_key(|listed| position(listed))
+        && position(newest) > (manifest.epoch, source.revision)
     {
         let (epoch, revision) = position(newest);
         lost.push(format!("snapshot {} reaches revision {revision} of epoch {epoch}", newest.archive.id));
     }
-    let ours = running.filter(|reply| {
-        reply.lineage.as_ref().is_some_and(|lineage| lineage.id == manifest.lineage.to_string()) && reply.revision > 0
-    });
-    if let Some(reply) = ours {
-        let epoch = reply.lineage.as_ref().map_or(0, |lineage| lineage.epoch);
+
+    if let Some(reply) = running
+        && let Some(lineage) = &reply.lineage
+        && lineage.id == manifest.lineage.to_string()
+        && reply.revision > 0
+    {
+        let epoch = lineage.epoch;
         lost.push(format!("the running cluster is at revision {} of epoch {epoch}", reply.revision));
     }
     lost

@@ -83,6 +83,7 @@ impl Selector {
                 if reaches >= wanted {
                     return Ok(Source { listed, revision: wanted });
                 }
+
                 let error = SourceError::DeltasEnd { archive: short_id(&listed.archive), wanted, reaches };
                 let hint = format!("use `--revision {reaches}`, the closest earlier revision");
                 Err(Failure::failed_with_hint(error, hint).reason(Code::RestorePointUnavailable))
@@ -104,10 +105,9 @@ impl Selector {
                     let hint = format!("{repair}, or accept the loss with `--revision {}`", gap.reaches);
                     return Err(Failure::failed_with_hint(gap, hint).reason(Code::RestorePointUnavailable));
                 }
-                Ok(Source {
-                    listed,
-                    revision: restorable::latest_revision(&catalog.contents, catalog.lineage()?, listed),
-                })
+
+                let revision = restorable::latest_revision(&catalog.contents, catalog.lineage()?, listed);
+                Ok(Source { listed, revision })
             }
         }
     }
@@ -116,9 +116,11 @@ impl Selector {
     async fn source_at<'a>(&self, catalog: &'a Catalog, at: Timestamp) -> Result<Source<'a>, Failure> {
         let now = Timestamp::now();
         if at > now {
-            let (error, hint) = (SourceError::Future { at, now }, "check the date and UTC offset of --at");
+            let error = SourceError::Future { at, now };
+            let hint = "check the date and UTC offset of --at";
             return Err(Failure::failed_with_hint(error, hint).reason(Code::RestorePointUnavailable));
         }
+
         let is_early = |listed: &ListedSnapshot| listed.archive.manifest.created_at <= at;
         let lineages: BTreeSet<_> =
             catalog.contents.archives.iter().map(|listed| listed.archive.manifest.lineage).collect();
@@ -127,19 +129,23 @@ impl Selector {
             (None, Some(only)) if lineages.len() == 1 => *only,
             (None, _) => self.newest(catalog, is_early)?.archive.manifest.lineage,
         };
+
         let (backups, names) = backups(catalog, lineage, at).await?;
         let written = clock::until(&backups, at, now).map_err(|ambiguity| clock_failure(at, &ambiguity))?;
+
         let ids = |backups: &[Backup]| -> BTreeSet<SnapshotId> {
             backups.iter().filter_map(|backup| Some(backup.snapshot?.0)).collect()
         };
-        let (usable, early) = (ids(&backups), ids(written));
+        let usable = ids(&backups);
+        let early = ids(written);
         // Include unusable snapshots only so that they are reported as skipped.
         let listed = self.newest(catalog, |listed| {
             early.contains(&listed.archive.id) || (!usable.contains(&listed.archive.id) && is_early(listed))
         })?;
+
         let stream = listed.stream();
-        let wanted =
-            written.iter().rfind(|backup| backup.epoch == stream.epoch).map_or(listed.revision(), |last| last.revision);
+        let last_written = written.iter().rfind(|backup| backup.epoch == stream.epoch);
+        let wanted = last_written.map_or(listed.revision(), |last| last.revision);
         let names = names.into_iter().filter(|name| name.stream == stream && name.last <= wanted).collect();
         let revision = Chain::find(names, listed.revision(), wanted).reaches;
         if revision < wanted {
@@ -185,15 +191,19 @@ async fn backups(
     };
     let mut backups: Vec<Backup> = snapshots.iter().map(of_snapshot).collect();
     clock::sort(&mut backups);
+
     // A day has up to 86,400 deltas, so list only those since the second-to-last snapshot before `at`. The extra
     // snapshot reveals a clock step shortly before the last one.
     let early = backups.iter().take_while(|backup| backup.time <= at).count();
     let (epoch, revision) = backups.get(early.saturating_sub(2)).map_or((Epoch(0), Revision(0)), Backup::position);
+
     let streams: BTreeSet<Stream> = snapshots.iter().map(|listed| listed.stream()).collect();
     let mut names = Vec::new();
     for stream in streams.into_iter().filter(|stream| stream.epoch >= epoch) {
-        names.extend(deltas(catalog, stream, if stream.epoch == epoch { revision } else { Revision(0) }).await?);
+        let after = if stream.epoch == epoch { revision } else { Revision(0) };
+        names.extend(deltas(catalog, stream, after).await?);
     }
+
     backups.extend(names.iter().map(Backup::from));
     clock::sort(&mut backups);
     Ok((backups, names))

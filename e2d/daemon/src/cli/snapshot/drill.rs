@@ -50,16 +50,17 @@ pub(super) async fn restore(
     revision: Revision,
     site: &Site,
 ) -> Result<DrillReport, Failure> {
-    let bad = |error: CommandError| {
+    let tool_unavailable = |error: CommandError| {
         let hint = "install etcd and etcdutl (3.5.10 or newer, even for an older etcd) in PATH or --etcd-bin-dir";
         Failure::with_hint(Exit::BadConfiguration, error, hint).reason(RunCode::RestoreToolUnavailable)
     };
     let found = catalog.find_binaries(site).await;
-    let Programs { etcd, restore } = found.map_err(|error| bad(error.into()))?;
-    let binaries = restore.map_err(|error| bad(error.into()))?;
+    let Programs { etcd, restore } = found.map_err(|error| tool_unavailable(error.into()))?;
+    let binaries = restore.map_err(|error| tool_unavailable(error.into()))?;
 
     let state_dir = e2d_etcd::datadir::state_dir(&site.data_dir);
     let expected = expected_hash(site, &state_dir, snapshot, revision).await;
+
     let hint = "check free space and permissions in the node's data directory, or else in TMPDIR";
     let failed = |error: CommandError| Failure::failed_with_hint(error, hint).reason(Code::DrillAborted);
     // Removed when this function returns.
@@ -67,18 +68,21 @@ pub(super) async fn restore(
         if state_dir.is_dir() { None } else { Some(tempfile::tempdir().map_err(|error| failed(error.into()))?) };
     let temporary = temporary.as_ref().and_then(|directory| Utf8Path::from_path(directory.path()));
     let work_dir = camino::absolute_utf8(temporary.unwrap_or(&state_dir)).map_err(|error| failed(error.into()))?;
+
     let free_bytes = durable::free_bytes(&work_dir).map_err(|error| failed(error.into()))?;
     let needed_bytes = required_disk_bytes(snapshot.manifest.plain.size_bytes);
     if free_bytes < needed_bytes {
         let error = CommandError::NoSpace { directory: work_dir, free_bytes, needed_bytes };
         return Err(Failure::failed_with_hint(error, hint).reason(CoreCode::InsufficientDiskSpace));
     }
+
     let stopped = |error| {
         let hint = "retry; this error does not mean that the backup is damaged";
         Failure::with_hint(Exit::TryAgain, CommandError::Drill(short_id(snapshot), error), hint)
             .reason(Code::DrillAborted)
     };
     let directory = DrillDir::new(&work_dir).map_err(stopped)?;
+
     let backup = Backup {
         store: &catalog.store,
         keys: &catalog.keys,

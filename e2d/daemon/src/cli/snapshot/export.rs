@@ -114,7 +114,8 @@ pub(super) async fn export(
         format!("{to}, {size_bytes} bytes")
     };
 
-    if latest > revision && !point.is_explicit() {
+    let omits_changes_by_default = latest > revision && !point.is_explicit();
+    if omits_changes_by_default {
         let next = if is_url { to.to_string() } else { format!("{to}.latest") };
         let command = format!("e2d snapshot export --with-deltas --to={}", shlex::try_quote(&next).unwrap_or_default());
         note(&format!(

@@ -41,38 +41,41 @@ pub(super) async fn import(
         let hint = "set --snapshot-url to a backup store that is empty or has only Go e2d backups";
         return Err(Failure::failed_with_hint(error, hint).reason(Code::StoreNotEmpty));
     }
+
     // An interrupted import does not block another attempt.
-    let is_taken =
+    let has_snapshots =
         catalog.contents.archives.iter().any(|listed| listed.verified.is_some() || listed.stream().epoch.0 > 0);
-    if is_taken || catalog.contents.others() == OtherBackups::Ours {
+    if has_snapshots || catalog.contents.others() == OtherBackups::Ours {
         let hint = "use another --snapshot-url, or, if the snapshots come from an earlier import, move archives/ out \
             of this store";
         return Err(
             Failure::failed_with_hint(ImportCommandError::HasSnapshots(store()), hint).reason(Code::StoreNotEmpty)
         );
     }
+
     let found = match source {
         Some(source) => legacy_backup::open_source(source, &site.aws).await,
         None => legacy_backup::open_newest(&site.store, &site.aws).await,
     };
     let found = found.map_err(failed)?;
-    let (name, scratch) = (found.name.clone(), scratch_dir(site));
+
+    let name = found.name.clone();
+    let scratch = scratch_dir(site);
     let key = old_ca_key.or(site.ca_key.as_deref());
     let snapshot = legacy_backup::import(found, key, &site.etcd_auth, (&*catalog.store, &catalog.keys), &scratch)
         .await
         .map_err(failed)?;
-    let by = disk::identity(&site.data_dir)?.map_or(NodeId(0), |identity| identity.node);
-    let (nonce, now) = (Nonce(rand::random()), Timestamp::now());
-    let check = snapshot::check(&*catalog.store, &catalog.keys, &snapshot, &scratch, by, nonce, now).await;
+
+    let node = disk::identity(&site.data_dir)?.map_or(NodeId(0), |identity| identity.node);
+    let nonce = Nonce(rand::random());
+    let now = Timestamp::now();
+    let check = snapshot::check(&*catalog.store, &catalog.keys, &snapshot, &scratch, node, nonce, now).await;
     let check = check.map_err(|error| {
         let exit = exit_of(error.disposition());
-        Failure::with_hint(
-            exit,
-            ImportCommandError::Check(error),
-            "retry the import; nodes ignore an unverified import",
-        )
-        .reason(CoreCode::SnapshotVerifyFailed)
+        let hint = "retry the import; nodes ignore an unverified import";
+        Failure::with_hint(exit, ImportCommandError::Check(error), hint).reason(CoreCode::SnapshotVerifyFailed)
     })?;
+
     let found = match check.outcome {
         Outcome::Sound(found) => found,
         Outcome::Damaged { reason } => {
@@ -82,6 +85,7 @@ pub(super) async fn import(
             );
         }
     };
+
     print(&match format {
         Format::Json => json(&serde_json::json!({
             "id": snapshot.id, "from": name, "revision": found.revision, "keys": found.keys,
@@ -119,5 +123,6 @@ fn failed(error: ImportError) -> Failure {
         } => "nothing was imported; decrypt or extract the snapshot file yourself, and import that",
         _ => "nothing was imported; pass a snapshot file, or the URL of Go e2d's backups",
     };
+
     Failure::with_hint(exit_of(error.disposition()), error, hint).reason(CoreCode::ImportFailed)
 }

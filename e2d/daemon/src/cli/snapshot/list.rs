@@ -62,11 +62,12 @@ impl Row {
     }
 
     fn cells(&self) -> [String; 8] {
-        let of = |field: fn(&Manifest) -> String| self.manifest.as_ref().map(field).unwrap_or_default();
+        let from_manifest = |field: fn(&Manifest) -> String| self.manifest.as_ref().map(field).unwrap_or_default();
         let stored = match &self.manifest {
             Some(manifest) => Some(manifest.stored.size_bytes),
             None => self.size_bytes,
         };
+
         let label = match self.state {
             SKIPPED => "skipped",
             GO_E2D => "Go e2d backup",
@@ -78,14 +79,15 @@ impl Row {
             None if self.manifest.is_none() => format!("{label}: {}", self.name),
             None => label.to_owned(),
         };
+
         [
             self.id.map(|id| id.to_string().chars().take(super::catalog::SHOWN_DIGITS).collect()).unwrap_or_default(),
-            of(|manifest| manifest.epoch.to_string()),
+            from_manifest(|manifest| manifest.epoch.to_string()),
             self.revision().map(|revision| revision.to_string()).unwrap_or_default(),
-            of(|manifest| format!("{:.0}", manifest.created_at)),
-            of(|manifest| BinaryBytes(manifest.plain.size_bytes).to_string()),
+            from_manifest(|manifest| format!("{:.0}", manifest.created_at)),
+            from_manifest(|manifest| BinaryBytes(manifest.plain.size_bytes).to_string()),
             stored.map(|bytes| BinaryBytes(bytes).to_string()).unwrap_or_default(),
-            of(|manifest| manifest.etcd_version.clone()),
+            from_manifest(|manifest| manifest.etcd_version.clone()),
             state,
         ]
     }
@@ -95,25 +97,27 @@ impl Row {
 pub(super) fn list(catalog: &Catalog, format: Format) -> Result<String, Failure> {
     let contents = &catalog.contents;
     let mut rows: Vec<Row> = catalog.items().into_iter().map(Row::of).collect();
+
     let named = |name: &dyn std::fmt::Display, reason: &str| format!("{name}: {reason}");
-    let lost = contents.damaged.iter().filter(|bad| bad.archive.is_none());
-    rows.extend(lost.map(|bad| Row::bare(bad.name.to_string(), "damaged", Some(named(&bad.name, &bad.reason)))));
+    let damaged = contents.damaged.iter().filter(|bad| bad.archive.is_none());
+    rows.extend(damaged.map(|bad| Row::bare(bad.name.to_string(), "damaged", Some(named(&bad.name, &bad.reason)))));
     let unreadable = contents.unreadable.iter();
     rows.extend(
         unreadable.map(|bad| Row::bare(bad.name.to_string(), "unreadable", Some(named(&bad.name, &bad.reason)))),
     );
     rows.extend(contents.incomplete.iter().map(|name| Row::bare(name.to_string(), "incomplete", None)));
+
     if contents.left_out > 0 {
         let reason = format!("{} older snapshots", contents.left_out);
         rows.push(Row::bare(PREFIX.to_owned(), SKIPPED, Some(reason)));
     }
-    rows.extend(
-        contents
-            .old
-            .iter()
-            .map(|entry| Row { size_bytes: Some(entry.size_bytes), ..Row::bare(entry.key.to_string(), GO_E2D, None) }),
-    );
+
+    for entry in &contents.old {
+        let row = Row::bare(entry.key.to_string(), GO_E2D, None);
+        rows.push(Row { size_bytes: Some(entry.size_bytes), ..row });
+    }
     rows.extend(contents.foreign.iter().map(|key| Row::bare(key.to_string(), FOREIGN, None)));
+
     match format {
         Format::Json => json(&rows),
         Format::Table => {
@@ -130,13 +134,19 @@ pub(super) fn list(catalog: &Catalog, format: Format) -> Result<String, Failure>
 pub(super) fn show(item: Item<'_>, format: Format) -> Result<String, Failure> {
     let row = Row::of(item);
     let Format::Table = format else { return json(&row) };
+
     let snapshot = item.snapshot();
     let manifest = &snapshot.manifest;
     let sized = |bytes: u64| format!("{} ({bytes} bytes)", BinaryBytes(bytes));
+    let state = match &row.reason {
+        Some(reason) => format!("{}: {reason}", row.state),
+        None => row.state.to_owned(),
+    };
+
     let mut lines = vec![
         ("id", snapshot.id.to_string()),
         ("name", row.name.clone()),
-        ("state", row.reason.as_ref().map_or(row.state.to_owned(), |reason| format!("{}: {reason}", row.state))),
+        ("state", state),
         ("lineage", format!("{}, epoch {}", manifest.lineage, manifest.epoch)),
         ("taken", format!("{:.0} from etcd {}", manifest.created_at, manifest.etcd_version)),
         ("cluster", format!("{}, member {}, node {}", manifest.cluster_id, manifest.member_id, manifest.node_id)),
@@ -151,6 +161,7 @@ pub(super) fn show(item: Item<'_>, format: Format) -> Result<String, Failure> {
         lines.push(("verified", format!("{:.0} by node {}", check.checked_at, check.by)));
         lines.push(("contents", summary(&check.outcome)));
     }
+
     let lines: Vec<String> = lines.into_iter().map(|(title, what)| format!("{title:<9} {what}")).collect();
     Ok(lines.join("\n") + "\n")
 }

@@ -40,13 +40,16 @@ pub(super) async fn prune(site: &Site, yes: bool, dry_run: bool, format: Format)
         return Err(Failure::with_hint(Exit::Failed, PruneError::NoLineage(catalog.store.describe()), hint)
             .reason(CoreCode::LineageMissing));
     };
-    let (now, hint) = (jiff::Timestamp::now(), "retry; pruning is safe to repeat");
+
+    let now = jiff::Timestamp::now();
+    let hint = "retry; pruning is safe to repeat";
     let found = retention::find(&*catalog.store, &catalog.contents, lineage, now, &site.keep).await;
     let found = found.map_err(|error| store_failure(error, PruneError::Find, hint))?;
     if yes {
         let deleted = retention::delete(&catalog.store, &found, lineage).await;
         deleted.map_err(|error| store_failure(error, PruneError::Delete, hint))?;
     }
+
     let names = |names: &[e2d_backup::snapshot::SnapshotName]| names.iter().map(ToString::to_string).collect();
     let preview = Preview {
         archives: names(&found.archives),
@@ -58,14 +61,13 @@ pub(super) async fn prune(site: &Site, yes: bool, dry_run: bool, format: Format)
         Format::Json => json(&preview)?,
         Format::Table => table(&preview),
     })?;
-    if yes || dry_run || found.is_empty() {
+
+    let needs_confirmation = !yes && !dry_run && !found.is_empty();
+    if !needs_confirmation {
         return Ok(());
     }
-    Err(Failure::failed_with_hint(
-        PruneError::NotConfirmed,
-        "add --yes to delete these backups, or --dry-run to only list them",
-    )
-    .reason(Code::ConfirmationRequired))
+    let hint = "add --yes to delete these backups, or --dry-run to only list them";
+    Err(Failure::failed_with_hint(PruneError::NotConfirmed, hint).reason(Code::ConfirmationRequired))
 }
 
 fn table(preview: &Preview) -> String {

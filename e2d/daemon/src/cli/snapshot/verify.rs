@@ -44,6 +44,7 @@ pub(super) async fn verify(
             .reason(CoreCode::SnapshotVerifyFailed)
     };
     let outcome = snapshot::read_back(&*catalog.store, &catalog.keys, snapshot, &scratch).await.map_err(failed)?;
+
     let identity = disk::identity(&site.data_dir)?;
     let recorded = match &identity {
         None => {
@@ -55,10 +56,13 @@ pub(super) async fn verify(
             let now = Timestamp::now();
             let done =
                 snapshot::record_check(&*catalog.store, snapshot, outcome.clone(), identity.node, nonce, now).await;
-            done.map_err(|error| note(&format!("the result is not recorded in the backup store: {}", chain(&error))))
-                .is_ok()
+            if let Err(error) = &done {
+                note(&format!("the result is not recorded in the backup store: {}", chain(error)));
+            }
+            done.is_ok()
         }
     };
+
     let report = match (&outcome, reaches) {
         (Outcome::Sound(found), Some(reaches)) => {
             let target = drill_target(catalog, item, reaches).await?.max(found.revision);
@@ -66,7 +70,10 @@ pub(super) async fn verify(
 
             // A recorded failure would rule the snapshot out, although it is the best one left before a gap.
             let is_beyond_gap = target > reaches.max(found.revision);
-            if let Some(identity) = identity.filter(|_| recorded && !is_beyond_gap) {
+            if let Some(identity) = identity
+                && recorded
+                && !is_beyond_gap
+            {
                 record_drill(catalog, snapshot, &report, identity.node).await;
             }
             Some(report)
@@ -74,6 +81,7 @@ pub(super) async fn verify(
         _ => None,
     };
     print(&render_result(item, &outcome, report.as_ref(), recorded, format)?)?;
+
     let (error, code) = match (outcome, report.map(|report| report.result)) {
         (Outcome::Damaged { .. }, _) => (VerifyError::Damaged(short_id(snapshot)), CoreCode::SnapshotDamaged),
         (_, Some(DrillResult::Failed { .. })) => (VerifyError::DrillFailed(short_id(snapshot)), CoreCode::DrillFailed),
@@ -122,6 +130,7 @@ fn render_result(
         #[serde(skip_serializing_if = "Option::is_none")]
         drill: Option<&'a DrillReport>,
     }
+
     match format {
         Format::Json => json(&Verdict { id: item.snapshot().id, outcome, recorded, drill: report }),
         Format::Table => {

@@ -32,10 +32,12 @@ pub(super) async fn apply(live: &Live, past: &mut State, batch: &mut [Step]) -> 
         if steps.is_empty() {
             continue;
         }
+
         let writes = steps.iter().map(|step| to_write(step, past)).collect::<Result<Vec<_>, _>>()?;
         match live.write(&writes).await {
             Ok(conflicts) if conflicts.is_empty() => {}
             Ok(conflicts) => {
+                // Retry without the conflicting steps.
                 let mut remaining = Vec::new();
                 for (index, (step, write)) in (0..).zip(steps.into_iter().zip(writes)) {
                     if !conflicts.contains(&index) {
@@ -48,7 +50,10 @@ pub(super) async fn apply(live: &Live, past: &mut State, batch: &mut [Step]) -> 
             }
             Err(status) if status.code() != tonic::Code::Aborted => return Err(failure(status)),
             // A lease has just expired, or this etcd has lower limits.
-            Err(_) if steps.len() > 1 => pending.extend([steps.split_off(steps.len() / 2), steps]),
+            Err(_) if steps.len() > 1 => {
+                let second_half = steps.split_off(steps.len() / 2);
+                pending.extend([second_half, steps]);
+            }
             Err(status) if live.is_alive_now(writes[0].lease).await? => return Err(failure(status)),
             Err(_) => {
                 steps[0].set_action(Action::LeaseExpired);
@@ -56,6 +61,7 @@ pub(super) async fn apply(live: &Live, past: &mut State, batch: &mut [Step]) -> 
             }
         }
     }
+
     Ok(())
 }
 
