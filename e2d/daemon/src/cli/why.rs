@@ -12,6 +12,7 @@ use crate::status::{disk, label, text};
 use crate::timeline::{self, Gap, Node, Row, Timeline};
 use clap::Args;
 use e2d_core::base::id::MemberId;
+use e2d_terminal::conventions::Flags as _;
 use std::time::Duration;
 use tonic::transport::Channel;
 
@@ -37,7 +38,7 @@ const DAEMON_TIMEOUT: Duration = Duration::from_secs(3);
 pub struct WhyArgs {
     #[command(flatten)]
     pub site: SiteArgs,
-    /// Show only entries about this member ID (hexadecimal)
+    /// Show only entries about this member, by name or ID
     #[arg(value_name = "MEMBER")]
     pub member: Option<MemberId>,
     /// Number of most recent entries to show
@@ -49,8 +50,7 @@ pub struct WhyArgs {
     /// Show only this node's decisions [default for JSON output]
     #[arg(long, conflicts_with = "cluster")]
     pub local: bool,
-    /// Output format
-    #[arg(long, short, value_name = "FORMAT", value_enum, default_value_t)]
+    #[arg(output_flag())]
     pub output: Format,
 }
 

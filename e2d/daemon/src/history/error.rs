@@ -85,7 +85,7 @@ impl From<HistoryError> for Failure {
 }
 
 fn read_failure(error: HistoryError) -> Failure {
-    const STORE_HINT: &str = "check the backup store and the master key with `e2d snapshot verify newest`, and retry";
+    const STORE_HINT: &str = "check the backup store and the master key with `e2d snapshot verify latest`, and retry";
     let (disposition, hint) = match &error {
         HistoryError::Store(cause) => (cause.disposition(), STORE_HINT),
         HistoryError::Delta(cause) => (cause.disposition(), STORE_HINT),
