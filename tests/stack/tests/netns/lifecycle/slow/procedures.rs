@@ -1,5 +1,5 @@
-//! Follows three documented procedures on a cluster with one controller: a point-in-time restore, the move to web
-//! identity, and the rotation of the service account signing key.
+//! Follows documented procedures on a cluster with one controller: a point-in-time restore, an undo that has to wait,
+//! the move to web identity, and the rotation of the service account signing key.
 
 use super::Steps;
 use anyhow::{Context as _, Result, ensure};
@@ -27,6 +27,7 @@ fn a_running_cluster_is_restored_gets_an_issuer_and_rotates_its_key() -> Result<
     steps.run("up", up)?;
     let original = Token::create(&account, &[])?;
     steps.run("restore and undo", restore_and_undo)?;
+    steps.run("undo after a pause and a roll", undo_after_a_pause_and_a_roll)?;
     steps.run("turn on web identity", |account| turn_on_web_identity(account, &original))?;
     steps.run("rotate the signing key", |account| rotate_signing_key(account, &original))?;
     ensure!(steps.failed.is_empty(), "failed steps: {:?}", steps.failed);
@@ -105,6 +106,29 @@ fn restore_and_undo(account: &Account) -> Result<()> {
     let started = epoch(&snapshot("save")?)? - epoch(&saved)?;
     ensure!(started == 2, "expected one restore and its undo, but {started} epochs have started");
     Ok(())
+}
+
+/// Follows the hints of an undo that is refused, first by a paused cluster and then by an unfinished roll.
+fn undo_after_a_pause_and_a_roll(account: &Account) -> Result<()> {
+    let undo = ["undo", "configmap/later", "--namespace", "default", "--yes"];
+    let ensure_hint = |command: &str| -> Result<()> {
+        let refusal = account.fail(&undo)?;
+        ensure!(refusal.to_string().contains(command), "expected the hint {command}: {refusal}");
+        Ok(())
+    };
+    account.kubectl(&["delete", "configmap", "later"])?;
+
+    account.succeed(&["pause", "--yes"])?;
+    ensure_hint("`control-plane resume`")?;
+    account.succeed(&["resume"])?;
+
+    let termination = KillPoint::Request("autoscaling:TerminateInstanceInAutoScalingGroup");
+    account.kill_at_each(FORCED_ROLL, &[termination])?;
+    ensure_hint("`control-plane roll`")?;
+    account.succeed(ROLL)?;
+
+    account.succeed(&undo)?;
+    ensure_config_maps(account, &["later"])
 }
 
 /// Returns the revision of the write.
