@@ -5,7 +5,7 @@ use anyhow::{Context as _, Result, ensure};
 use clap::CommandFactory as _;
 use e2d_testkit::EtcdVersion;
 
-/// Substrings of the examples that are parsed but not run.
+/// Substrings of the examples that are not run. The unit test `every_example_parses` checks their syntax.
 const NOT_RUN: &[&str] = &[
     // These examples run until they are interrupted.
     "--watch",
@@ -32,13 +32,6 @@ fn examples(command: &clap::Command, name: &str) -> Vec<(String, Vec<String>)> {
     let lines = help.lines().skip_while(|line| !line.starts_with("Example")).filter_map(|line| line.strip_prefix("  "));
     let inner = command.get_subcommands().flat_map(|inner| examples(inner, &format!("{name}-{}", inner.get_name())));
     [(name.to_owned(), lines.map(str::to_owned).collect())].into_iter().chain(inner).collect()
-}
-
-fn parse(example: &str) -> Result<()> {
-    let tokens = shlex::split(example).context("invalid quoting")?;
-    let arguments = tokens.into_iter().skip_while(|token| token != "e2d").take_while(|token| token != ">");
-    ensure!(e2d::cli::parse(arguments.map(Into::into)).is_ok(), "{example}");
-    Ok(())
 }
 
 #[test]
@@ -73,7 +66,6 @@ fn help_examples_work_as_printed() -> Result<()> {
         cluster.sh(0, &format!("cd {name} && {setup}"))?;
         for example in examples {
             if NOT_RUN.iter().any(|part| example.contains(part)) {
-                parse(&example)?;
                 continue;
             }
             if name != "e2d-resume" {
