@@ -25,6 +25,7 @@ pub struct Hashing {
     pub detector: Detector,
     /// Whether the next hash is wrong although the data is intact.
     pub glitch: bool,
+    last_was_wrong: bool,
     pending: Option<HashRequest>,
 }
 
@@ -63,8 +64,14 @@ pub(crate) fn poll(sim: &mut Sim, h: usize) {
             let mut keys = disk.applied.keys.clone();
             keys.writes.retain(|_, written| *written <= revision);
             keys.revision = revision;
+
             // All wrong hashes agree with each other, which is the hardest case.
             let is_wrong = std::mem::take(&mut hashing.glitch) || sim.ledger.diverged.contains(&disk.member);
+            if is_wrong && hashing.last_was_wrong {
+                sim.ledger.wrong_twice.insert(disk.member);
+            }
+            hashing.last_was_wrong = is_wrong;
+
             // Every etcd version hashes differently.
             let release = sim.upgrade.running.get(&h).copied().unwrap_or_default();
             let hash = hash(&keys) ^ u32::from(is_wrong) ^ u32::from(release.minor);

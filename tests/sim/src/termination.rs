@@ -66,7 +66,10 @@ fn check_quorum(sim: &mut Sim, h: usize) {
         let disk = sim.hosts[*other].volume.data.as_ref().filter(|_| !sim.hosts[*other].gone);
         disk.is_some_and(|disk| disk.cluster == cluster && voters.contains(&disk.member))
     };
-    let others: Vec<usize> = (0..sim.hosts.len()).filter(|other| *other != h).filter(is_voter).collect();
+    // A copy of this member's own disk is not another voter.
+    let member_on = |host: usize| sim.hosts[host].volume.data.as_ref().map(|disk| disk.member);
+    let is_other_member = |other: &usize| member_on(*other) != member_on(h);
+    let others: Vec<usize> = (0..sim.hosts.len()).filter(is_other_member).filter(is_voter).collect();
     let has_survivor = others.iter().any(|other| sim.hosts[*other].terminating.is_none());
     let is_early = own.terminating.is_some_and(|at| now.since(at) < WAITS_FOR);
     // An epoch that is being paused, recovered or restored has no quorum to keep.
