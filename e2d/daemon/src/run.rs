@@ -98,14 +98,17 @@ fn reexec(signals: &signals::Signals) -> Failure {
     Failure::failed_with_hint(error, "etcd is still running; start e2d again to adopt it")
 }
 
+/// Starts the daemon's tasks and listeners, and runs the reconcile loop until it ends.
+///
+/// Returns whether the process should then exit or re-exec. Fails if startup fails or the planner refuses to run.
 async fn serve(config: Config, signals: signals::Signals) -> Result<AfterLoop, Failure> {
     let (events, mut inbox) = mpsc::channel(EVENT_QUEUE);
     let tasks = TaskTracker::new();
 
     // Signals that arrive during startup are queued for the reconciler.
     tasks.spawn(signals::forward(signals.clone(), events.clone()));
-    if let Some(after) = wait_for_disk(&config, &mut inbox).await {
-        return Ok(after);
+    if let Some(exit_or_reexec) = wait_for_disk(&config, &mut inbox).await {
+        return Ok(exit_or_reexec);
     }
 
     let context = Arc::new(Context::prepare(config).await?);
@@ -118,6 +121,7 @@ async fn serve(config: Config, signals: signals::Signals) -> Result<AfterLoop, F
         Failure::failed_with_hint(error, "check whether another e2d or etcd is using the data directory")
             .reason(Code::EtcdAdoptionFailed)
     })?;
+    // An etcd that was adopted from a previous e2d process is already listening on these ports.
     if executor.child().is_none() {
         check_ports(&context.config.network).await?;
     }
@@ -125,7 +129,7 @@ async fn serve(config: Config, signals: signals::Signals) -> Result<AfterLoop, F
     let observers = observe::start(&context, &executor, &events, &tasks);
     let (state_sender, published) = watch::channel(Arc::default());
     let (requests, incoming) = mpsc::channel(REQUEST_QUEUE);
-    tasks.spawn(forward(context.clone(), incoming, events.clone()));
+    tasks.spawn(forward_requests(context.clone(), incoming, events.clone()));
     tasks.spawn(bucket_rules::watch(context.clone()));
     if let Some(replica) = &context.replica {
         replica.start(context.config.snapshots.interval, &tasks);
@@ -237,7 +241,7 @@ fn listen_failed(error: impl std::error::Error + Send + Sync + 'static, flag: &s
 const FILES_HINT: &str = "state files are in e2d/ in the data directory; if a newer e2d wrote them, upgrade e2d";
 
 /// Forwards operator requests to the reconciler, checking the bucket's lifecycle rules before a pause.
-async fn forward(
+async fn forward_requests(
     context: Arc<Context>,
     mut requests: mpsc::Receiver<admin::request::Request>,
     events: mpsc::Sender<Event>,

@@ -176,8 +176,13 @@ impl Executor {
         });
     }
 
+    /// Runs one action to completion. Errors are returned as [`Outcome::Failed`], and the planner decides on a retry.
+    ///
+    /// `world` is the state from which the action was planned, so `world.now` is the time of planning. Requests to etcd
+    /// use it to reject a stale plan.
     async fn apply(self: &Arc<Self>, action: &Action, world: &World) -> Outcome {
         match action {
+            // These persist the node ID, this node's own state, and the last known cluster state.
             Action::Identify(identity) => {
                 let identity = identity.clone();
                 self.write_state_file(move |state_dir| files::write_identity(state_dir, &identity)).await
@@ -190,12 +195,14 @@ impl Executor {
                 let saved = saved.clone();
                 self.write_state_file(move |state_dir| files::write_cluster_state(state_dir, &saved)).await
             }
+            // The reconciler itself sends startup checks, and exits on a refusal.
             Action::Interview { .. } | Action::Refuse { .. } => Outcome::Done,
 
             Action::WriteLineage { replaces, lineage } => self.write_lineage(replaces.as_ref(), lineage).await,
             Action::Restore { source, launch } => tokio::select! {
                 outcome = self.restore(source, launch, world) => outcome,
                 () = self.cancel.cancelled() => self.discard_restore(),
+                // This runs alongside the restore, and returns only if the reconciler has exited.
                 () = self.report_progress() => Outcome::Failed("this node is stopping".into()),
             },
             Action::Archive => self.snapshot(world).await,

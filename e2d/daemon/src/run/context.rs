@@ -74,7 +74,10 @@ pub(crate) struct Context {
 }
 
 impl Context {
-    /// Validates binaries, keys and the store path, and only then creates and locks the state directory.
+    /// Builds the context at startup: finds the etcd binaries, opens the backup store, and loads keys and credentials.
+    ///
+    /// The state directory is created and locked last, so that an invalid configuration leaves the data directory
+    /// untouched. The lock is held until the context is dropped.
     pub(crate) async fn prepare(config: Config) -> Result<Self, Failure> {
         let (binaries, restore_unavailable) = find_binaries(&config.site).await?;
         binaries.last_checked().check_arguments(&config.etcd.extra).await.map_err(|error| {
@@ -109,11 +112,12 @@ impl Context {
         };
 
         let keys = config.network.security().keys();
-        // An existing member keeps its peer URL, which may use a DNS name instead of this IP address.
-        let is_new = !data_dir.join("member").exists();
+        // Only a new member's certificate must cover the peer IP. An existing member keeps its peer URL, which may use
+        // a DNS name instead.
+        let is_new_member = !data_dir.join("member").exists();
         let client_ip = config.network.client().ip();
         let peer_ip = config.network.peer().ip();
-        let certificates = keys.map(|keys| load_certificates(keys, client_ip, peer_ip, is_new)).transpose()?;
+        let certificates = keys.map(|keys| load_certificates(keys, client_ip, peer_ip, is_new_member)).transpose()?;
         let keyring = key_files::keyring(keys).map_err(|error| {
             key_failure(Code::GossipKeyInvalid, error, "the gossip key is derived from --ca-key or --gossip-key-file")
         })?;
@@ -288,7 +292,10 @@ fn io_failure(source: &io::Error, error: Box<dyn Error + Send + Sync>) -> Failur
     }
 }
 
-/// Finds the etcd binaries. Also returns why a restore is impossible, if it is.
+/// Finds the installed etcd binaries, and fails if there is no usable one.
+///
+/// A node can run without the restore tools. If they are permanently unusable, the second value is a message for the
+/// node's status.
 async fn find_binaries(site: &Site) -> Result<(Alternatives, Option<String>), Failure> {
     let path = std::env::var_os("PATH").unwrap_or_default();
     let found = Alternatives::find(site.etcd_bin_dir.as_deref(), &site.etcd_versions_dir, &path).await;
@@ -391,7 +398,11 @@ fn policy(config: &Config, has_store: bool) -> Policy {
     }
 }
 
-/// Creates and locks the state directory. Ownership is checked first, so a foreign directory is left untouched.
+/// Creates and locks e2d's state directory in `data_dir`, and deletes temporary files of the previous process. Returns
+/// its path and the lock file, which must stay open.
+///
+/// A data directory that belongs to another user or program is refused and left untouched. `store` is the path of a
+/// local backup store, which may be inside it.
 fn prepare_state_dir(data_dir: &Utf8Path, store: Option<&Utf8Path>) -> Result<(Utf8PathBuf, File), Failure> {
     let foreign = datadir::detect_foreign(data_dir, None, store);
     let foreign =

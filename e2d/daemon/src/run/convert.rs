@@ -40,7 +40,8 @@ pub(crate) fn damaged(contents: &Contents) -> Vec<DamagedSnapshot> {
     snapshots.map(convert).collect()
 }
 
-/// Classifies the contents of the data directory.
+/// Converts an inspection of the data directory into the planner's type. `etcd_version` is that of the binary that
+/// would be started, which cannot run on data of a newer cluster version.
 pub(crate) fn data(contents: Data, etcd_version: EtcdVersion) -> DataDir {
     match contents {
         Data::Member(data) if data.is_newer_than(etcd_version) => {
@@ -51,6 +52,7 @@ pub(crate) fn data(contents: Data, etcd_version: EtcdVersion) -> DataDir {
         Data::Member(data) => DataDir::Member(DiskData {
             cluster: data.cluster,
             member: data.member,
+            // An election can raise the Raft term beyond that of the last log entry.
             term: data.last.term.max(data.hard_state.term),
             index: data.last.index,
             last_term: data.last.term,
@@ -141,12 +143,15 @@ pub(crate) fn launch(context: &Context, launch: &Launch) -> Result<launch::Launc
     configured(context, launch.name.clone(), gate, launch.compares, start)
 }
 
-/// Builds etcd's launch parameters from the configuration.
+/// Builds etcd's launch parameters, with URLs, TLS and tuning from the configuration.
+///
+/// The arguments are what differs between starts: the member's `name`, whether the client port is open (`gate`), and
+/// whether etcd bootstraps, joins or resumes a cluster (`start`).
 pub(crate) fn configured(
     context: &Context,
     name: String,
     gate: launch::Gate,
-    compares: bool,
+    initial_corruption_check: bool,
     start: Start,
 ) -> Result<launch::Launch, UrlError> {
     let network = &context.config.network;
@@ -171,7 +176,7 @@ pub(crate) fn configured(
         peer,
         client,
         gate,
-        compares,
+        compares: initial_corruption_check,
         start,
         client_tls,
         tls_socket: context.config.site.etcd_auth.certificate,

@@ -65,7 +65,11 @@ impl<E: Error> From<E> for SessionEnd {
     }
 }
 
-/// Runs sessions as the plan requests them, until the reconciler exits.
+/// Supervises the delta writer until the reconciler exits.
+///
+/// `wanted` names the cluster and the revision to back up from, or is `None` while this node should write no deltas.
+/// Each session watches etcd and uploads its changes. A failed session is reported and retried. If the stored chain of
+/// deltas cannot be continued, the next session starts a new chain at etcd's current revision.
 pub(super) async fn run(
     context: Arc<Context>,
     executor: Arc<Executor>,
@@ -75,7 +79,7 @@ pub(super) async fn run(
     let Some(store) = context.store.clone() else { return };
 
     // Where the new chain starts, after a chain broke.
-    let mut restarted: Option<DeltaStream> = None;
+    let mut new_chain: Option<DeltaStream> = None;
     let mut unreadable_since: Option<Instant> = None;
     let mut failing_since: Option<Instant> = None;
 
@@ -88,14 +92,16 @@ pub(super) async fn run(
             continue;
         };
 
+        // The start of a new chain overrides the plan's, until the plan moves past it or to another membership.
         let is_current =
-            |restarted: &DeltaStream| restarted.place == recording.place && restarted.from >= recording.from;
-        let (recording, is_new_chain) = match restarted {
-            Some(restarted) if is_current(&restarted) => (restarted, true),
+            |new_chain: &DeltaStream| new_chain.place == recording.place && new_chain.from >= recording.from;
+        let (recording, is_new_chain) = match new_chain {
+            Some(new_chain) if is_current(&new_chain) => (new_chain, true),
             _ => (recording, false),
         };
 
         let end = {
+            // Stopping etcd waits for this permit, because an open watch would delay its shutdown.
             let _permit = executor.watch_permit.acquire().await;
             match Session::begin(&context, &executor, &store, recording, is_new_chain).await {
                 Ok(mut session) => {
@@ -106,6 +112,7 @@ pub(super) async fn run(
             }
         };
 
+        // A stale read can miss the newest keys, so undecryptable deltas break the chain only after a grace period.
         if matches!(end, SessionEnd::Unreadable(..)) {
             unreadable_since.get_or_insert_with(Instant::now);
         } else {
@@ -117,15 +124,15 @@ pub(super) async fn run(
             SessionEnd::Cancelled => continue,
             SessionEnd::Unreadable(after, why) if may_be_transient => DeltaProgress::Stalled(after, why),
             SessionEnd::Broken(after, why) | SessionEnd::Unreadable(after, why) => match executor.applied().await {
-                Ok(at) => {
+                Ok(current_revision) => {
                     tracing::warn!(
                         %after,
                         why,
                         reason = %Code::DeltaChainBroken,
                         "delta chain is broken; a new snapshot is required"
                     );
-                    restarted = Some(DeltaStream { from: at, ..recording });
-                    DeltaProgress::Restarted(at)
+                    new_chain = Some(DeltaStream { from: current_revision, ..recording });
+                    DeltaProgress::Restarted(current_revision)
                 }
                 Err(error) => DeltaProgress::Stalled(after, chain(&error)),
             },
@@ -138,6 +145,7 @@ pub(super) async fn run(
             return;
         }
 
+        // Back off while sessions fail to start, because each attempt costs a LIST request.
         let failing_for = failing_since.get_or_insert_with(Instant::now).elapsed();
         let delay = (failing_for / 30).clamp(RETRY_DELAY, MAX_START_DELAY);
         let _ = tokio::time::timeout(delay, wanted.changed()).await;
@@ -159,7 +167,7 @@ struct Session {
     leases: HashSet<i64>,
     batch: Batch,
     /// The encoded batch, frozen until its upload succeeds.
-    packed: Option<EncodedDelta>,
+    encoded: Option<EncodedDelta>,
     pack_upload: Option<AbortOnDropHandle<()>>,
     /// The latest revision received, and a digest of its changes, which links the next delta to this one.
     joint: RevisionDigest,
@@ -185,7 +193,10 @@ impl Batch {
 }
 
 impl Session {
-    /// Finds the end of the stored chain, and watches etcd from there.
+    /// Starts a session: finds the last stored delta from `recording.from` on, and watches etcd from its revision.
+    ///
+    /// `is_new_chain` means that the caller has given up on the stored deltas. Otherwise, deltas that cannot be
+    /// decrypted fail with [`SessionEnd::Unreadable`].
     async fn begin(
         context: &Context,
         executor: &Executor,
@@ -211,9 +222,12 @@ impl Session {
         let changes = client.follow(end.revision).await?;
         let writer = Writer::new(store.clone(), keys, stream, Nonce(rand::random())).await?;
         if let Some(auditor) = &context.auditor {
+            // Audits then detect if the store loses the key that encrypts this session's deltas.
             auditor.watch_writer(&writer);
         }
 
+        // The watch first replays the last stored revision. Its digest is collected here and compared with `stored`, to
+        // check that etcd's history continues the stored deltas.
         let joint = RevisionDigest::at(end.revision);
         let snapshots = &context.config.snapshots;
         Ok(Self {
@@ -228,18 +242,22 @@ impl Session {
             size_bytes: snapshots.delta_bytes,
             leases: HashSet::new(),
             batch: Batch::after(&joint),
-            packed: None,
+            encoded: None,
             pack_upload: None,
             joint,
         })
     }
 
+    /// Batches etcd's changes, and uploads the batch when it is full or its oldest change has waited for `interval`.
+    /// Reports the backed-up revision to the reconciler.
+    ///
+    /// Returns when the plan cancels the session through `wanted`, the watch fails, or the chain of deltas breaks.
     async fn run(&mut self, events: &mpsc::Sender<Event>, wanted: &mut RecordingReceiver) -> SessionEnd {
         loop {
-            let due = self.batch.since.map(|since| since + self.interval);
-            let is_due = async {
-                match due {
-                    Some(due) => tokio::time::sleep_until(due).await,
+            let upload_at = self.batch.since.map(|since| since + self.interval);
+            let upload_timer = async {
+                match upload_at {
+                    Some(upload_at) => tokio::time::sleep_until(upload_at).await,
                     None => std::future::pending().await,
                 }
             };
@@ -251,7 +269,7 @@ impl Session {
                     let _ = tokio::time::timeout(FLUSH_TIMEOUT, self.upload_once()).await;
                     return SessionEnd::Cancelled;
                 }
-                () = is_due => self.upload(events, wanted).await,
+                () = upload_timer => self.upload(events, wanted).await,
                 revision = self.changes.next() => match revision {
                     Ok(revision) => self.add_revision(revision),
                     Err(error) if error.kind == Kind::Compacted => {
@@ -274,6 +292,7 @@ impl Session {
                 return end;
             }
 
+            // The batch is empty here, so the revision that it follows is the last one in the store.
             let progress = DeltaProgress::Through(self.batch.follows);
             if events.send(Event::DeltaProgress(progress)).await.is_err() {
                 return SessionEnd::Cancelled;
@@ -281,37 +300,42 @@ impl Session {
         }
     }
 
-    /// Adds the changes of one revision to the batch.
+    /// Adds the changes of one revision from etcd's watch to the batch.
+    ///
+    /// Fails with [`SessionEnd::Broken`] if the watch skipped a revision, or etcd's history differs from the stored
+    /// deltas. `self.joint` is the digest of the latest revision received, and `self.batch.joint` that of the revision
+    /// before the batch, which links it to the previous delta.
     fn add_revision(&mut self, changes: Vec<Change>) -> Result<(), SessionEnd> {
         let Some(revision) = changes.first().map(|change| change.revision) else { return Ok(()) };
-        let at = self.joint.revision();
+        let previous = self.joint.revision();
         let records = changes.into_iter().zip(0..).map(|(Change { revision, deletion, record, .. }, change)| Record {
             position: Position { revision, change },
             deletion,
             value: record,
         });
 
-        let is_replay = revision <= at && self.batch.records.is_empty();
+        let is_replay = revision <= previous && self.batch.records.is_empty();
         if is_replay {
             // The last stored revision is replayed to compute its digest. Some etcd versions wrongly send older ones
             // too.
-            for record in records.filter(|record| record.position.revision == at) {
+            for record in records.filter(|record| record.position.revision == previous) {
                 self.joint.add(&record);
             }
             self.batch.joint = self.joint.digest();
             return Ok(());
         }
 
-        if revision.0 != at.0 + 1 {
+        if revision.0 != previous.0 + 1 {
             return Err(SessionEnd::Broken(
                 self.batch.follows,
-                format!("the watch jumped from revision {at} to {revision}"),
+                format!("the watch jumped from revision {previous} to {revision}"),
             ));
         }
 
+        // Checked once per session: the replayed revision must have the same digest as in the last stored delta.
         let has_diverged = self.stored.take().is_some_and(|stored| stored != self.batch.joint);
         if has_diverged {
-            return Err(SessionEnd::Broken(at, format!("revision {at} differs from the stored delta")));
+            return Err(SessionEnd::Broken(previous, format!("revision {previous} differs from the stored delta")));
         }
 
         for record in records {
@@ -350,11 +374,15 @@ impl Session {
         }
     }
 
+    /// Makes one attempt to upload the batch as a delta, and starts an empty batch if it succeeds.
+    ///
+    /// After a failed upload, the encoded delta stays in `self.encoded`, so that a retry sends the same object.
     async fn upload_once(&mut self) -> Result<(), SessionEnd> {
-        if self.batch.records.is_empty() && self.packed.is_none() {
+        if self.batch.records.is_empty() && self.encoded.is_none() {
             return Ok(());
         }
 
+        // If the store has lost this session's encryption key, further deltas could never be decrypted.
         let is_key_lost = self.auditor.as_ref().is_some_and(|auditor| auditor.has_lost_key_of(&self.writer));
         if is_key_lost {
             return Err(SessionEnd::Broken(
@@ -363,20 +391,22 @@ impl Session {
             ));
         }
 
-        if self.packed.is_none() {
-            self.packed = Some(self.pack().await?);
+        if self.encoded.is_none() {
+            self.encoded = Some(self.encode_batch().await?);
         }
-        if let Some(packed) = &self.packed {
-            self.writer.put(packed).await.map_err(|error| self.classify(&error))?;
+        if let Some(encoded) = &self.encoded {
+            self.writer.put(encoded).await.map_err(|error| self.classify(&error))?;
             if let Some(auditor) = &self.auditor {
-                auditor.on_uploaded(packed);
+                auditor.on_uploaded(encoded);
             }
             if let Some(replica) = &self.replica {
-                self.writer.cache(packed, &replica.recent);
+                // The copy to the replica then needs no download.
+                self.writer.cache(encoded, &replica.recent);
             }
         }
 
-        if let Some(uploaded) = self.packed.take()
+        // Deltas are also bundled into packs, so that a restore needs fewer requests. Upload a pack once it is full.
+        if let Some(uploaded) = self.encoded.take()
             && let Some(pack) = self.writer.add_to_pack(uploaded)
         {
             // A pack must not delay the next delta. Replacing the task cancels an upload that has stalled.
@@ -391,7 +421,7 @@ impl Session {
         Ok(())
     }
 
-    async fn pack(&mut self) -> Result<EncodedDelta, SessionEnd> {
+    async fn encode_batch(&mut self) -> Result<EncodedDelta, SessionEnd> {
         let leases = self.new_leases().await?;
         self.leases.extend(leases.iter().map(|lease| lease.id));
         let Batch { follows, joint, last_change_at: known_at, .. } = self.batch;

@@ -104,7 +104,11 @@ impl GossipHandle {
         }
     }
 
-    /// Publishes the topics that changed.
+    /// Gossips this node's state, its copy of the lineage object, an operator's `hold` on automatic actions, and its
+    /// keyspace `hash`. Each is a topic, which is sent only if its payload has changed. `None` does not retract a
+    /// topic.
+    ///
+    /// Does nothing before gossip has started.
     pub(super) async fn publish(
         &mut self,
         world: &World,
@@ -117,9 +121,11 @@ impl GossipHandle {
         let own_state = node_state::own_details(world).encode_with(&plan.word);
         let mut items = vec![(NODE_STATE, Bytes::from(own_state))];
         if let Some(lineage) = world.lineage() {
+            // Every write of the lineage object has a new nonce, so the encoding is cached by nonce.
             let has_changed = session.encoded_lineage.as_ref().is_none_or(|(nonce, _)| *nonce != lineage.nonce);
             if has_changed {
                 session.encoded_lineage = Some((lineage.nonce, lineage.encode("").into()));
+                // Its members serve as gossip seeds while peer discovery is down.
                 if world.policy.discovers {
                     let port = self.context.config.network.gossip().port();
                     self.context.stored_member_addresses.send_replace(member_addresses(lineage, port));
@@ -206,7 +212,11 @@ pub(super) struct Received {
     pub(super) hashes: Vec<(NodeId, HashReport)>,
 }
 
-/// Applies a gossip view to the world.
+/// Updates `world` from gossip's current view: which peers exist and are alive, their node states and copies of the
+/// lineage object, and whether another machine uses this node's ID.
+///
+/// Returns the peers' holds on automatic actions and their keyspace hashes, which the caller applies. `cache` has the
+/// payloads of the previous view, and is replaced with those of this one.
 pub(super) fn ingest(world: &mut World, view: &View, cache: &mut PayloadCache) -> Received {
     let mut received = Received::default();
     let me = world.node();
@@ -230,10 +240,12 @@ pub(super) fn ingest(world: &mut World, view: &View, cache: &mut PayloadCache) -
         let is_unchanged = previous_payloads.get(&key) == Some(&item.body);
         cache.insert(key, item.body.clone());
 
+        // A node state or hash from before the peer's last restart is outdated. Lineage objects and holds are not.
         let peer = world.peers.get(&item.origin);
         let is_current_boot = peer.is_some_and(|peer| peer.boot == item.boot);
         let has_state = peer.is_some_and(|peer| peer.word.is_some());
         match item.topic {
+            // Don't decode again what the world already has.
             NODE_STATE if is_unchanged && has_state => {}
             LINEAGE if is_unchanged && world.copies.contains_key(&item.origin) => {}
             NODE_STATE if is_current_boot => match NodeState::decode(&item.body) {
@@ -311,22 +323,25 @@ async fn forward_queries(
 
 type ResolvedSeeds = BTreeMap<Seed, BTreeSet<SocketAddr>>;
 
-/// Keeps the gossip seeds current: configured, discovered and last known addresses.
-async fn update_seeds(context: Arc<Context>, gossip: Gossip, known: BTreeSet<SocketAddr>) {
-    let mut names = ResolvedSeeds::new();
+/// Keeps the seeds, the addresses that gossip contacts to find peers, current until the gossip session ends.
+///
+/// They come from the configuration, peer discovery, the members in the lineage object, and `saved_addresses`, which
+/// this node last recorded on its disk.
+async fn update_seeds(context: Arc<Context>, gossip: Gossip, saved_addresses: BTreeSet<SocketAddr>) {
+    let mut resolved = ResolvedSeeds::new();
     let mut view = gossip.view();
     let mut discovered = context.discovered.subscribe();
-    let mut recorded = context.stored_member_addresses.subscribe();
+    let mut lineage_members = context.stored_member_addresses.subscribe();
 
-    let all_seeds = |names: &ResolvedSeeds| -> Vec<SocketAddr> {
+    let all_seeds = |resolved: &ResolvedSeeds| -> Vec<SocketAddr> {
         let configured = context.config.cluster.seeds().iter().filter_map(|seed| match seed.host {
             SeedHost::Ip(ip) => Some(SocketAddr::new(ip, seed.port)),
             SeedHost::Name(_) => None,
         });
 
-        let mut seeds = known.clone();
+        let mut seeds = saved_addresses.clone();
         seeds.extend(configured);
-        seeds.extend(names.values().flatten());
+        seeds.extend(resolved.values().flatten());
         seeds.extend(context.discovered.borrow().iter());
         seeds.extend(context.stored_member_addresses.borrow().iter());
         seeds.into_iter().filter(|seed| *seed != context.config.network.gossip()).collect()
@@ -334,18 +349,19 @@ async fn update_seeds(context: Arc<Context>, gossip: Gossip, known: BTreeSet<Soc
 
     loop {
         // Use known addresses first, because DNS may be slow or down (S17).
-        gossip.set_seeds(all_seeds(&names)).await;
+        gossip.set_seeds(all_seeds(&resolved)).await;
 
         for seed in context.config.cluster.seeds() {
-            resolve(seed, &mut names).await;
+            resolve(seed, &mut resolved).await;
         }
-        gossip.set_seeds(all_seeds(&names)).await;
+        gossip.set_seeds(all_seeds(&resolved)).await;
 
         tokio::select! {
             () = tokio::time::sleep(RESOLVE_INTERVAL) => {}
             _ = discovered.changed() => {}
-            _ = recorded.changed() => {}
-            gone = async { while view.changed().await.is_ok() {} } => return gone,
+            _ = lineage_members.changed() => {}
+            // The view's channel closes when the session ends.
+            () = async { while view.changed().await.is_ok() {} } => return,
         }
     }
 }

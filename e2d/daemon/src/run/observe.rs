@@ -55,13 +55,17 @@ pub(super) enum Activity {
     Joining,
 }
 
-/// Starts the observers.
+/// Spawns the background tasks that poll etcd, the backup store and the cloud, and those that write deltas and other
+/// records to the store. Their results arrive on `events`.
+///
+/// Returns the channels through which the reconciler tells each task what to do and how often.
 pub(super) fn start(
     context: &Arc<Context>,
     executor: &Arc<Executor>,
     events: &mpsc::Sender<Event>,
     tasks: &TaskTracker,
 ) -> Observers {
+    // The second value of each pair is a counter, which the reconciler increments to trigger a poll.
     let (store, pace) = watch::channel((Duration::from_millis(500), 0));
     let (etcd, activity) = watch::channel((Activity::Active, 0));
     tasks.spawn(versions::run(context.clone(), executor.clone(), events.clone(), activity.clone()));
@@ -71,21 +75,21 @@ pub(super) fn start(
         tasks.spawn(store::run(context.clone(), events.clone(), pace));
     }
 
-    let (recording, wanted) = watch::channel(None);
-    tasks.spawn(delta_writer::run(context.clone(), executor.clone(), events.clone(), wanted));
+    let (recording, delta_stream) = watch::channel(None);
+    tasks.spawn(delta_writer::run(context.clone(), executor.clone(), events.clone(), delta_stream));
 
     let audit = watch::Sender::new(None);
     tasks.spawn(super::audit::run(context.clone(), events.clone(), audit.subscribe()));
 
-    let (auth, latest) = watch::channel(None);
-    tasks.spawn(auth_recorder::run(context.clone(), latest));
+    let (auth, auth_state) = watch::channel(None);
+    tasks.spawn(auth_recorder::run(context.clone(), auth_state));
 
-    let (liveness, duty) = watch::channel(None);
-    tasks.spawn(super::liveness::run(context.clone(), events.clone(), duty));
+    let (liveness, liveness_job) = watch::channel(None);
+    tasks.spawn(super::liveness::run(context.clone(), events.clone(), liveness_job));
 
-    let (machines, suspects) = watch::channel(BTreeSet::new());
+    let (machines, unreachable_machines) = watch::channel(BTreeSet::new());
     if let Some(program) = context.config.health.cloud_program.clone() {
-        tasks.spawn(cloud_program::run(program, events.clone(), suspects));
+        tasks.spawn(cloud_program::run(program, events.clone(), unreachable_machines));
     }
 
     let lifecycle = watch::Sender::new(Lifecycle::Running(Readiness::Searching));

@@ -140,6 +140,7 @@ impl Reconciler {
         let mut world = World::new(context.now(), context.policy.clone(), context.me.clone(), identity, state, recall);
         *world.local_details_mut() = details::at_startup(&context);
 
+        // A previous e2d process left etcd running, and the executor has adopted it.
         if let Some(child) = executor.child() {
             let gate = convert::gate(child.gate());
             world.on_etcd_started(Process::Running { gate, since: context.now() });
@@ -167,7 +168,11 @@ impl Reconciler {
         }
     }
 
-    /// Runs the loop until the process should exit or re-exec.
+    /// Runs the loop until the process should exit or re-exec. Each iteration waits for an event or a tick, applies the
+    /// queued events to the world, plans, and starts actions in the background.
+    ///
+    /// A track runs one action at a time, and is idle if it has none. The loop ends after a requested shutdown has
+    /// stopped etcd, on a re-exec request, if gossip cannot start, or if the planner refuses to run.
     pub(super) async fn run(mut self, mut inbox: mpsc::Receiver<Event>, signals: Signals) -> LoopExit {
         self.inspect_disk();
 
@@ -184,6 +189,7 @@ impl Reconciler {
             match event {
                 Ok(Some(event)) => self.on_event(event).await,
                 Ok(None) => return LoopExit::Stopped,
+                // Plan anyway, because timeouts and backoffs expire without an event.
                 Err(_) => {}
             }
 
@@ -195,7 +201,8 @@ impl Reconciler {
 
             // Wait for a cancelled drill to delete its copy of the database.
             let is_idle = self.is_idle(Track::Node) && self.is_idle(Track::Drill);
-            let has_stopped = self.world.stopping && self.world.runs().is_none();
+            let is_etcd_running = self.world.runs().is_some();
+            let has_stopped = self.world.stopping && !is_etcd_running;
             if has_stopped && is_idle {
                 self.gossip.leave().await;
                 return self.await_shutdown(&mut inbox).await;
@@ -219,6 +226,7 @@ impl Reconciler {
             self.update_hold().await;
             self.compare_hashes();
             match self.gossip.ensure_session(&self.world).await {
+                // A new gossip session has started, under a new boot ID.
                 Ok(Some(boot)) => self.world.me.boot = boot,
                 Ok(None) => {}
                 Err(error) => return LoopExit::GossipFailed(error),
@@ -243,13 +251,15 @@ impl Reconciler {
         }
     }
 
+    /// Records an event in the world, or passes it to its handler. Planning follows separately, after a batch of
+    /// events.
     async fn on_event(&mut self, event: Event) {
         match event {
             Event::Etcd(poll) => self.on_etcd_poll(*poll),
             Event::Versions(event) => self.on_versions(event),
             Event::Exited(cause) => self.on_etcd_exited(cause),
 
-            // The poll predates this node's last write.
+            // Discard a poll that predates this node's last write or an operator's request. Its errors still count.
             Event::Store { request_seq, poll } if request_seq < self.store_polling.valid_from && poll.is_ok() => {}
             Event::Store { request_seq, poll } => {
                 if poll.is_ok() {
@@ -286,6 +296,7 @@ impl Reconciler {
             Event::Request(request) => self.on_request(request).await,
             Event::LeaderMoved { request, successor, outcome } => self.on_leader_moved(request, successor, outcome),
             Event::StartupReply(peer, reply) => self.world.observe_startup_reply(peer, reply),
+            // Queued for the main loop to answer. It replaces any earlier check from the same peer.
             Event::StartupCheck(check) => drop(self.startup_checks.insert(check.from.node, check)),
             Event::Done { track, action, outcome } => self.on_action_done(track, &action, &outcome),
             Event::Hashed { hash, took } => self.on_hashed(hash, took),
@@ -293,6 +304,7 @@ impl Reconciler {
 
             Event::Reload => self.reload().await,
             Event::Restoring(bytes) => self.world.on_restore_progress(Some(bytes)),
+            // A requested exit takes precedence.
             Event::Reexec => self.service.reexec = !self.service.exiting,
             Event::Stop => self.exit(),
         }
@@ -333,8 +345,13 @@ impl Reconciler {
         self.executor.begin(track, action, &self.world);
     }
 
-    /// Plans, publishes the result, and dispatches actions. Returns `Some` if the node must refuse to run.
+    /// Runs the planner once, publishes the result to peers, the status and the background tasks, and starts the
+    /// planned actions. Returns `Some` if the node must refuse to run, which ends the process.
+    ///
+    /// Each track runs one action at a time. An action that cannot start now is dropped, and the next plan repeats it
+    /// if it is still needed.
     async fn reconcile(&mut self) -> Option<Refusal> {
+        // The planner is pure, so even its randomness is an input.
         self.world.entropy = rand::random();
         self.follow_lifecycle();
         self.world.confirm_restored_hash();
@@ -358,8 +375,9 @@ impl Reconciler {
 
         let actions: Vec<(Track, Action)> = plan.actions().map(|(track, action)| (track, action.clone())).collect();
         send_if_changed(&self.observers.recording, plan.recording);
+        // An action that chooses a backup waits for a fresh listing, which may show another member's final delta.
         let awaits_listing = self.awaits_listing(plan.node.as_ref());
-        let Plan { look_every, report, .. } = plan;
+        let Plan { look_every: store_poll_interval, report, .. } = plan;
 
         self.log_waits(&report);
         self.log_quota_exceeded(&report);
@@ -367,9 +385,10 @@ impl Reconciler {
         self.poll_for_new_lineage();
         self.pace_etcd_polling(&report);
         send_if_changed(&self.observers.machines, safety::suspect_instances(&self.world));
-        self.pace_store_polling(look_every);
+        self.pace_store_polling(store_poll_interval);
         send_if_changed(&self.observers.liveness, e2d_core::protocol::liveness::duty(&self.world));
 
+        // These name the decision behind each action, in the order of `actions`.
         let decisions = report.lines.into_iter().filter(|line| matches!(line.verdict, Verdict::Act(_)));
         let mut decision_names = decisions.map(|line| line.decision);
 
@@ -396,6 +415,7 @@ impl Reconciler {
             let is_deferred = track == Track::Node && awaits_listing;
             let wants_reexec = self.service.reexec && !self.world.stopping;
             if self.is_idle(track) && !is_deferred && !wants_reexec {
+                // Saving the cluster state to disk is too routine to log.
                 if !matches!(action, Action::Recall(_)) {
                     tracing::info!(decision = name, act = %action, "starting action");
                 }

@@ -65,17 +65,21 @@ pub(super) async fn watch_files(context: Arc<Context>, events: mpsc::Sender<Even
 }
 
 impl Watcher {
+    /// Renews the certificates if that is due, reloads them if their files have changed, and collects rejected TLS
+    /// handshakes from etcd's log. Takes and returns `self`, so that it can run on a blocking thread.
     fn poll(mut self) -> Self {
         let Some(certificates) = &self.context.certificates else { return self };
 
-        let second = Timestamp::now().as_second();
-        let has_stepped = second - self.polled > CLOCK_STEP_SECONDS;
-        self.polled = second;
+        let now_seconds = Timestamp::now().as_second();
+        let has_clock_jumped = now_seconds - self.polled > CLOCK_STEP_SECONDS;
+        self.polled = now_seconds;
 
+        // A certificate that was issued while the clock was ahead, or that a clock jump has expired, locks out every
+        // client. It cannot wait for the hourly check.
         let dates = certificates.expiries();
-        let is_not_yet_valid = dates.iter().any(|certificate| second < certificate.not_before_seconds);
+        let is_not_yet_valid = dates.iter().any(|certificate| now_seconds < certificate.not_before_seconds);
         let expired_by_clock_step =
-            has_stepped && dates.iter().any(|certificate| second > certificate.not_after_seconds);
+            has_clock_jumped && dates.iter().any(|certificate| now_seconds > certificate.not_after_seconds);
 
         let should_reissue =
             is_not_yet_valid && self.reissued_at.is_none_or(|reissued| reissued.elapsed() >= REISSUE_INTERVAL);
@@ -123,7 +127,8 @@ pub(super) fn reissue_future_certificates(keys: &Keys) {
     }
 }
 
-/// Reissues the certificates that are due, if the CA key is configured.
+/// Reissues the server and peer certificates on disk if they are due and the CA key is configured. Failures are only
+/// logged. The caller reloads the files.
 fn renew(keys: &Keys) {
     let Keys { ca_cert, ca_key: Some(key), server, peer, .. } = keys else { return };
     let issuer = match Issuer::load(&CaFiles { certificate: ca_cert.clone(), key: key.clone() }) {
@@ -138,6 +143,7 @@ fn renew(keys: &Keys) {
         }
     };
 
+    // Renewal finds a key by its certificate's path, so it supports only `NAME.crt` with `NAME.key`.
     let is_pair =
         |cert: &Utf8PathBuf, key: &Utf8PathBuf| cert.extension() == Some("crt") && *key == cert.with_extension("key");
     let pairs = [server, peer].into_iter().filter(|pair| is_pair(&pair.cert, &pair.key));
@@ -145,6 +151,7 @@ fn renew(keys: &Keys) {
 
     for (file, result) in renew::run(&certificates, &[issuer], Timestamp::now()) {
         match result {
+            // The certificate is not due.
             RenewalResult::Seen(outcome) if outcome.done.is_empty() => {}
             RenewalResult::Seen(outcome) => {
                 let action = outcome.done.last().map(ToString::to_string);

@@ -180,26 +180,33 @@ impl Replicator {
         self.progress.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// Copies snapshots and the lineage object from the backup store to its replica, whenever `self.duty` assigns that
+    /// job to this node.
+    ///
+    /// Repeats periodically, when the assignment changes, and when the task that copies deltas finds objects missing
+    /// from the replica. The last error is kept for the node's status.
     async fn run_snapshots(self: Arc<Self>, snapshot_interval: Duration) {
-        let mut duties = self.duty.subscribe();
+        let mut assignments = self.duty.subscribe();
         let mut session = None;
-        let first_retry = RETRY_INTERVAL.min(self.interval);
-        let mut retry = first_retry;
+        let first_retry_delay = RETRY_INTERVAL.min(self.interval);
+        let mut retry_delay = first_retry_delay;
 
-        while let Some(duty) = duties.wait_for(Option::is_some).await.ok().and_then(|duty| *duty) {
+        while let Some(assignment) = assignments.wait_for(Option::is_some).await.ok().and_then(|guard| *guard) {
             let session = session.get_or_insert_with(|| Session {
-                copier: Copier::new(self.route.clone(), duty.node),
+                copier: Copier::new(self.route.clone(), assignment.node),
                 history_epoch: None,
                 next_prune: Instant::now(),
                 snapshot_interval,
             });
-            let error = Box::pin(self.synchronize(session, duty)).await.err();
+            let error = Box::pin(self.synchronize(session, assignment)).await.err();
 
             // Back off, because a retry may transfer a whole snapshot.
             let has_failed = error.is_some();
-            let wait = if has_failed { retry } else { COMPARE_INTERVAL };
-            retry = if has_failed { LAG_LIMIT.min(retry * 2) } else { first_retry };
+            let wait = if has_failed { retry_delay } else { COMPARE_INTERVAL };
+            retry_delay = if has_failed { LAG_LIMIT.min(retry_delay * 2) } else { first_retry_delay };
 
+            // A refusal means that the replica's URL or keys are wrong. Stop the copying of deltas too, and forget
+            // which revision the replica had reached.
             if error.as_ref().is_some_and(ReplicaError::is_refusal) {
                 self.plan.send_replace(None);
                 self.progress().reach = None;
@@ -207,7 +214,7 @@ impl Replicator {
             self.progress().snapshot_error = error;
 
             tokio::select! {
-                _ = timeout(wait, duties.changed()) => {}
+                _ = timeout(wait, assignments.changed()) => {}
                 () = self.needs_repair.notified() => tokio::time::sleep(REPAIR_DELAY).await,
             }
         }

@@ -30,9 +30,14 @@ impl Executor {
         }
     }
 
+    /// Tests a backup: restores snapshot `id` and its deltas into a temporary directory, and compares the keyspace hash
+    /// with the running cluster's at the same revision. Records the result in the backup store.
+    ///
+    /// A backup that fails the test is `Ok`, with `passed: false`. `Err` means that the drill could not be run or
+    /// recorded.
     async fn try_drill(&self, id: SnapshotId, world: &World) -> Result<Outcome, Box<dyn Error + Send + Sync>> {
         let store = self.context.store.as_ref().ok_or("no backup store is configured")?;
-        let by = world.node().ok_or("this node has no ID yet")?;
+        let node = world.node().ok_or("this node has no ID yet")?;
         let etcd = self.context.binaries.etcd().await?;
         let binaries = self.context.binaries.restore().await?;
         let keys = &self.context.backup_keys;
@@ -44,7 +49,8 @@ impl Executor {
         let snapshot = &listed.archive;
         let mut revision = contents.reachable_revision(listed);
 
-        // A real restore would have to reach the deltas beyond a gap, unless a later snapshot has them.
+        // If a delta is missing, target the revision beyond the gap, so that the drill fails as a real restore would.
+        // The gap does not matter if there is a later snapshot.
         let is_latest = contents.archives.iter().all(|other| other.revision() <= listed.revision());
         if is_latest && let Some(gap) = restorable::find_gap(&**store, keys, &contents, None, listed).await? {
             revision = gap.written;
@@ -52,6 +58,8 @@ impl Executor {
 
         let cluster_hash = ClusterHash::fetch(&self.client().await?, revision).await?;
         let dir = DrillDir::new(&self.context.state_dir)?;
+
+        // Packs are bundled copies of deltas. Ignoring them proves that each delta's own object is intact.
         let backup =
             Backup { store, keys, snapshot, revision, is_verified: listed.verified.is_some(), packs: Packs::Ignore };
         let result = drill(backup, &etcd, &binaries, Some(&cluster_hash), &dir).await;
@@ -76,7 +84,7 @@ impl Executor {
             }
         };
 
-        let drill = Drill { ended_at: jiff::Timestamp::now(), by, revision, result };
+        let drill = Drill { ended_at: jiff::Timestamp::now(), by: node, revision, result };
         record_drill(&**store, snapshot, &drill, Nonce(rand::random())).await?;
         Ok(Outcome::Drilled { message, passed: drill.failure_reason().is_none() })
     }

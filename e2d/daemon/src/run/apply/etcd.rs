@@ -27,6 +27,10 @@ const MAX_PLAN_AGE: Duration = Duration::from_secs(2);
 const MOVE_LEADER_TIMEOUT: Duration = Duration::from_secs(5);
 
 impl Executor {
+    /// Spawns etcd, without waiting for it to serve. The outcome says whether its client port is open.
+    ///
+    /// A gated etcd must not serve clients yet. If possible, e2d blocks the client ports itself, so that it can open
+    /// them later without a restart. Otherwise etcd starts without them.
     pub(super) async fn start(self: &Arc<Self>, launch: &Launch) -> Outcome {
         // Check the version again: an upgraded binary may need different flags.
         let etcd = match self.context.binaries.etcd().await {
@@ -38,14 +42,17 @@ impl Executor {
             Err(error) => return Outcome::Failed(chain(&error)),
         };
 
-        let gate = if launch.gate == Gate::Gated { Some(self.shut_client_ports(etcd.version).await) } else { None };
-        if let Some(Err(why)) = &gate {
-            tracing::info!(%why, "etcd will restart to open its client port");
+        let mut port_gate = None;
+        if launch.gate == Gate::Gated {
+            match self.shut_client_ports(etcd.version).await {
+                Ok(gate) => port_gate = Some(gate),
+                Err(why) => tracing::info!(%why, "etcd will restart to open its client port"),
+            }
         }
 
-        let spawned = match gate {
-            Some(Ok(gate)) => child::spawn_behind(&etcd, &flags, gate),
-            _ => child::spawn(&etcd, &flags),
+        let spawned = match port_gate {
+            Some(gate) => child::spawn_behind(&etcd, &flags, gate),
+            None => child::spawn(&etcd, &flags),
         };
         match spawned {
             Ok(child) => {
@@ -75,7 +82,10 @@ impl Executor {
         child.open_gate().map_or_else(|error| Outcome::Failed(chain(&error)), |()| Outcome::Done)
     }
 
-    /// Stops etcd gracefully. A leader first transfers leadership to a reachable voter, to avoid an election timeout.
+    /// Stops etcd if it is running, and backs up its last writes if e2d or the whole cluster is stopping.
+    ///
+    /// A leader first transfers leadership to a reachable voter, to avoid an election timeout. Failures are only
+    /// logged, so the outcome is always `Done`.
     pub(super) async fn stop(&self, why: &StopReason, world: &World) -> Outcome {
         let Some(child) = self.child() else { return Outcome::Done };
         if *why == StopReason::Hung {
@@ -84,10 +94,11 @@ impl Executor {
             return Outcome::Done;
         }
 
-        // When the whole cluster stops, there is no successor.
+        // There is no successor if this node is not the leader, or if all members stop for a pause, restore or
+        // recovery.
         let is_cluster_stopping = matches!(why, StopReason::Sealing(_));
         let successor = if is_cluster_stopping { None } else { operator::choose_transfer_target(world).ok() };
-        let mut still_leads = false;
+        let mut transfer_failed = false;
         if let Some(successor) = successor
             && let Err(error) = self.hand_over(successor, world.now).await
         {
@@ -97,17 +108,19 @@ impl Executor {
                 reason = %Code::LeadershipTransferFailed,
                 "failed to transfer leadership"
             );
-            still_leads = true;
+            transfer_failed = true;
         }
 
-        // The plan has already stopped the delta writer; wait for it to close its watch.
-        let _closed = tokio::time::timeout(WATCH_CLOSE_TIMEOUT, self.watch_permit.acquire()).await;
+        // An open watch or a pending poll would delay etcd's exit. The plan has already stopped the delta writer, which
+        // releases this permit once its watch is closed.
+        let _watch_permit = tokio::time::timeout(WATCH_CLOSE_TIMEOUT, self.watch_permit.acquire()).await;
         if world.stopping {
             self.stop_polling.cancel();
         }
 
+        // These two restart a restored member whose client port is still closed, and a new learner that is stuck.
         let served_no_clients = matches!(why, StopReason::Reopen | StopReason::Republish);
-        if served_no_clients && !still_leads {
+        if served_no_clients && !transfer_failed {
             // Killing is safe: no client was served, and the WAL is durable. If all members stopped gracefully at once,
             // the leader would spend 7 s trying to transfer leadership.
             child.kill().await;
@@ -145,6 +158,8 @@ impl Executor {
         Ok(())
     }
 
+    /// Writes the restore marker, a key in etcd that records which snapshot this epoch was restored from. Disarms all
+    /// alarms first.
     pub(super) async fn mark_restored(&self, snapshot: SnapshotId, world: &World) -> Outcome {
         let Some(membership) = world.state.place else {
             return Outcome::Failed("this node is not a cluster member".into());

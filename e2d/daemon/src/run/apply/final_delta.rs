@@ -42,7 +42,11 @@ pub(super) enum FinalDelta {
 
 impl Executor {
     /// Uploads the revisions in the stopped etcd's database that follow the last delta.
+    ///
+    /// `Done` only means that another attempt would add nothing. It is also returned if there is nothing to upload, and
+    /// after a permanent error such as compacted revisions, which is logged.
     pub(super) async fn upload_final_delta(&self, world: &World) -> FinalDelta {
+        // Authentication may have been enabled since the last poll of etcd, and deltas do not record that.
         auth_recorder::flush(&self.context, world).await;
 
         let Some(recording) = deltas::stream_to_flush(world) else { return FinalDelta::Done };
@@ -168,7 +172,10 @@ fn classify<E: Error + Send + Sync + 'static>(disposition: fn(&E) -> Disposition
     }
 }
 
-/// Reads about `size_bytes` of whole revisions after `follows`. Returns `None` if there are none.
+/// Builds a delta from the etcd database in `file`, with the changes after revision `follows` and their leases.
+///
+/// The delta ends at the first revision boundary after `size_bytes`. Returns `None` if there are no later changes, and
+/// fails if etcd has compacted beyond `follows`.
 fn read_delta(file: File, follows: Revision, size_bytes: usize) -> Result<Option<Delta>, FlushError> {
     let mut database = Database::open(file)?;
 
@@ -179,16 +186,17 @@ fn read_delta(file: File, follows: Revision, size_bytes: usize) -> Result<Option
     }
 
     // The digest of revision `follows` links this delta to the previous one.
-    let mut joint = RevisionDigest::at(follows);
+    let mut previous_digest = RevisionDigest::at(follows);
     let mut bytes = 0;
     let mut records: Vec<Record> = Vec::new();
     for record in database.since(follows)? {
         let record = record?;
         if record.position.revision == follows {
-            joint.add(&record);
+            previous_digest.add(&record);
             continue;
         }
 
+        // A revision is one transaction, so it must not be split between deltas.
         let last_revision = records.last().map_or(follows, |last| last.position.revision);
         let starts_revision = record.position.revision > last_revision;
         if bytes >= size_bytes && starts_revision {
@@ -208,7 +216,7 @@ fn read_delta(file: File, follows: Revision, size_bytes: usize) -> Result<Option
     }
     let leases: Vec<Lease> = database.leases()?.into_iter().filter(|lease| lease_ids.contains(&lease.id)).collect();
 
-    Ok(Some(Delta { follows, joint: joint.digest(), leases, records }))
+    Ok(Some(Delta { follows, joint: previous_digest.digest(), leases, records }))
 }
 
 #[cfg(test)]

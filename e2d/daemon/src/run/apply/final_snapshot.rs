@@ -32,32 +32,39 @@ impl Executor {
         }
     }
 
-    /// Reuses a snapshot from an earlier attempt, so that retries do not fill the store.
+    /// Uploads and verifies a snapshot of this member's disk, after etcd has stopped for a pause, restore or recovery.
+    ///
+    /// Reuses a snapshot of the same Raft position from an earlier attempt, so that retries do not fill the store.
     async fn try_final_snapshot(&self, world: &World) -> Result<Outcome, String> {
         let store = self.context.store.as_ref().ok_or("no backup store is configured")?;
         let (membership, node) = world.state.place.zip(world.node()).ok_or("this node is not a cluster member")?;
         let Some(DataDir::Member(data)) = &world.data else { return Err("the data directory has no etcd data".into()) };
 
-        let unlimited_store = store.to_the_last_byte();
-        let store = unlimited_store.as_ref().unwrap_or(store);
+        // The cluster cannot continue without this snapshot, so it may use the store's reserved disk space, if any.
+        let store_with_reserve = store.to_the_last_byte();
+        let store = store_with_reserve.as_ref().unwrap_or(store);
         let contents = catalogue::read(store, &self.context.backup_keys).await.map_err(|error| chain(&error))?;
 
-        let is_stored = |listed: &&ListedSnapshot| {
+        let is_reusable = |listed: &&ListedSnapshot| {
             let Manifest { lineage, epoch, node_id, raft_term, raft_index, sealed, .. } = listed.archive.manifest;
             let is_own_final_snapshot =
                 sealed && lineage == membership.lineage && epoch == membership.epoch && node_id == node;
             let matches_disk = raft_term == data.last_term && raft_index == data.index;
-            is_own_final_snapshot && matches_disk && listed.unread.is_none()
+            let has_unreadable_verification = listed.unread.is_some();
+            is_own_final_snapshot && matches_disk && !has_unreadable_verification
         };
-        let snapshot = match contents.archives.iter().find(is_stored) {
+        let snapshot = match contents.archives.iter().find(is_reusable) {
             Some(stored) => stored.archive.clone(),
             None => Box::pin(self.store_copy(&**store, membership, node, data, world)).await?,
         };
 
         let verified = self.verify(&**store, &snapshot, node).await;
-        // One damaged snapshot may be the store's fault, so the local data is blamed only after an earlier failure.
+
+        // One damaged snapshot may be the store's fault. Blame the local data only if a final snapshot has failed
+        // before, and that data also keeps etcd from starting.
+        let has_failed_before = world.failures.contains_key(&Kind::Conserve);
         if let Err(error @ VerifyError::Damaged { .. }) = &verified
-            && world.failures.contains_key(&Kind::Conserve)
+            && has_failed_before
             && node_state::own_state(world).data_fault != DataFault::None
         {
             self.report_damage(world, error.to_string()).await;
@@ -67,7 +74,10 @@ impl Executor {
         Ok(Outcome::SnapshotTaken(Box::new(receipt)))
     }
 
-    /// Uploads a snapshot of a copy of the data, then deletes the copy to free disk space for verification.
+    /// Copies the stopped member's data, starts a temporary etcd on the copy, and uploads that etcd's snapshot.
+    ///
+    /// All WAL entries in the copy are marked as committed, so the snapshot has every write that reached this disk. The
+    /// caller verifies the snapshot, and deletes the copy after an error.
     async fn store_copy(
         &self,
         store: &dyn Store,
@@ -85,6 +95,7 @@ impl Executor {
         let copied = tokio::task::spawn_blocking(move || datadir::copy_as_committed(&data_dir, None, &copy)).await;
         copied.map_err(|error| error.to_string())?.map_err(|error| chain(&error))?;
 
+        // If the data keeps etcd from starting, report that, so that a recovery can use another member or the backups.
         let server = Scratch::start(&etcd, &scratch).await;
         if let Err(error) = &server
             && damage::is_caused_by_data(error, &etcd, &scratch).await
@@ -112,6 +123,7 @@ impl Executor {
         };
         let snapshot = write(store, &self.context.backup_keys, server.client(), &metadata).await?;
 
+        // Verification needs the disk space.
         server.kill().await;
         durable::remove_tree(&scratch).map_err(|error| error.to_string())?;
         Ok(snapshot)

@@ -17,6 +17,11 @@ impl Executor {
         imported.map_or_else(Outcome::Failed, |()| Outcome::Done)
     }
 
+    /// Copies an external backup into this cluster's backup store as a snapshot, and verifies it. Restoring it is a
+    /// separate action.
+    ///
+    /// The source is another cluster's store if `--restore-from` is set, and otherwise the newest backup written by the
+    /// legacy Go implementation of e2d.
     async fn try_import(&self, world: &World) -> Result<(), String> {
         let site = &self.context.config.site;
         let keys = &self.context.backup_keys;
@@ -39,10 +44,10 @@ impl Executor {
             return Ok(());
         }
 
-        let found = legacy_backup::open_newest(&site.store, &site.aws).await.map_err(|error| chain(&error))?;
-        let backup = found.name.clone();
+        let legacy = legacy_backup::open_newest(&site.store, &site.aws).await.map_err(|error| chain(&error))?;
+        let backup = legacy.name.clone();
         let imported =
-            legacy_backup::import(found, site.ca_key.as_deref(), &site.etcd_auth, (&**store, keys), scratch).await;
+            legacy_backup::import(legacy, site.ca_key.as_deref(), &site.etcd_auth, (&**store, keys), scratch).await;
         let snapshot = imported.map_err(|error| chain(&error))?;
         self.verify(&**store, &snapshot, node).await.map_err(|error| error.to_string())?;
 

@@ -45,7 +45,9 @@ impl Executor {
         .await
     }
 
-    /// Defragments a member, first transferring leadership if there is a successor.
+    /// Defragments `member`, which is the local etcd or the one at `url`. Reports the duration and the new size.
+    ///
+    /// A member serves no requests meanwhile, so leadership is first transferred to `successor`, if the plan names one.
     pub(super) async fn defragment(
         &self,
         member: MemberId,
@@ -53,10 +55,10 @@ impl Executor {
         successor: Option<MemberId>,
         world: &World,
     ) -> Outcome {
-        let is_own = world.state.place.is_some_and(|membership| membership.member == member);
+        let is_local = world.state.place.is_some_and(|membership| membership.member == member);
 
         // A running snapshot would block the defragmentation, which in turn blocks clients.
-        let lock = if is_own { self.snapshot_lock.try_lock().map(Some) } else { Ok(None) };
+        let lock = if is_local { self.snapshot_lock.try_lock().map(Some) } else { Ok(None) };
         let Ok(_lock) = lock else { return Outcome::Failed("a snapshot of this member is in progress".into()) };
 
         if let Some(successor) = successor
@@ -66,11 +68,12 @@ impl Executor {
         }
 
         let defragmentation = async {
-            let client = if is_own { self.client().await? } else { self.client_at(url).await? };
+            let client = if is_local { self.client().await? } else { self.client_at(url).await? };
             let before = client.status().await?;
             if before.member != member {
                 return Err(WrongMemberError(before.member, url.to_owned()).into());
             }
+            // A stale plan may no longer be safe. With a successor, `move_leader` has already checked its age.
             if successor.is_none() {
                 self.check_plan_age(world.now)?;
             }
@@ -88,6 +91,7 @@ impl Executor {
                 "database defragmented"
             );
 
+            // The status lacks the quota, so use the one that the member last reported.
             let listed = world.members().into_iter().flatten().find(|listed| listed.id == member);
             let size = listed.and_then(|listed| defrag::database_size(world, listed));
             let quota_bytes = size.map_or(0, |size| size.quota_bytes);

@@ -29,6 +29,8 @@ impl Executor {
         }
     }
 
+    /// Downloads the snapshot that `source` names, replays deltas up to its revision, and builds etcd's data directory
+    /// from the result. Does not start etcd.
     async fn try_restore(&self, source: &Source, launch: &Launch, world: &World) -> Result<(), String> {
         let store: &Arc<dyn Store> = self.context.store.as_ref().ok_or("no backup store is configured")?;
         let binaries = self.context.binaries.restore().await.map_err(|error| chain(&error))?;
@@ -37,6 +39,8 @@ impl Executor {
         let listed = contents
             .find(source.archive)
             .ok_or_else(|| format!("snapshot {} is not in the backup store", source.archive))?;
+
+        // Fails if the restore would turn etcd's authentication off without an operator's consent.
         self.check_auth(&**store, &contents, &listed.archive, world).await?;
 
         let launch = convert::launch(&self.context, launch).map_err(|error| chain(&error))?;
@@ -52,11 +56,13 @@ impl Executor {
             packs: Packs::Use,
         };
 
+        // The snapshot may already have been downloaded in the background.
         let prefetched = self.take_prefetched(snapshot.id).await;
         let restored =
             backup.restore_with(prefetched, &binaries, &launch, &database, source.bump, &self.fetched_bytes).await;
 
         match (&restored, world.node()) {
+            // Record the damage in the store, so that no node chooses this snapshot again. The restore still fails.
             (Err(RestoreBackupError::Fetch(error)), Some(node)) if error.is_damage() => {
                 let marked = snapshot::mark_damaged(
                     &**store,
@@ -74,8 +80,9 @@ impl Executor {
                     );
                 }
             }
-            (Err(RestoreBackupError::Replay(error @ ReplayError::Gap { reaches, source, .. })), _)
-                if error.is_damage() || source.is_none() =>
+            // A gap without a cause is a missing delta. Only an operator may accept the loss of the later writes.
+            (Err(RestoreBackupError::Replay(error @ ReplayError::Gap { reaches, source: cause, .. })), _)
+                if error.is_damage() || cause.is_none() =>
             {
                 let next = format!("`e2d restore --revision {reaches} --cluster --yes`");
                 return Err(format!("a delta is damaged or missing: {}; to accept the loss: {next}", chain(error)));

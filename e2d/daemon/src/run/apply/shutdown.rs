@@ -42,36 +42,42 @@ impl Executor {
         self.has_tried_final_backup.load(Ordering::Relaxed)
     }
 
-    /// Backs up what the store lacks of the stopped database, or logs what that is. Returns `false` if a retry could
-    /// help.
+    /// Makes the stopped etcd's last writes restorable, because this disk may be deleted after the shutdown.
+    ///
+    /// Uploads the final delta, checks which revision a restore would reach, and uploads a full snapshot if that falls
+    /// short. On success, records the clean shutdown in the store. Otherwise, logs the revisions at risk.
+    ///
+    /// Returns `false` if the caller should retry. `true` does not imply success: it may also mean giving up.
     pub(in crate::run) async fn back_up_last_writes(&self, world: &World) -> bool {
         let is_retry = self.has_tried_final_backup.swap(true, Ordering::Relaxed);
-        let delta = self.upload_final_delta(world).await;
+        let final_delta = self.upload_final_delta(world).await;
 
-        let Some(local) = disk::read_revision(&self.context).await else { return true };
-        let report = |restorable, error: &str| {
+        let Some(local_revision) = disk::read_revision(&self.context).await else { return true };
+        let log_loss_once = |restorable, error: &str| {
             if !is_retry {
-                report_loss(world, restorable, local, error);
+                report_loss(world, restorable, local_revision, error);
             }
         };
 
-        let duty = match self.shutdown_duty(world).await {
-            Ok(duty) => duty,
+        let membership = match self.membership_to_back_up(world).await {
+            Ok(membership) => membership,
             Err(error) => {
-                report(None, &chain(&*error));
+                log_loss_once(None, &chain(&*error));
                 return true;
             }
         };
-        let (Some(membership), Some(mut store)) = (duty, AuditedStore::open(&self.context)) else {
-            if delta == FinalDelta::Done {
-                liveness::record_shutdown(&self.context, world, local, None).await;
+        let (Some(membership), Some(mut store)) = (membership, AuditedStore::open(&self.context)) else {
+            // No snapshot is required: snapshots are off, this node never served clients, or its epoch has ended.
+            if final_delta == FinalDelta::Done {
+                liveness::record_shutdown(&self.context, world, local_revision, None).await;
             }
-            return delta != FinalDelta::Unreachable;
+            return final_delta != FinalDelta::Unreachable;
         };
 
-        let known = shutdown::backed_up(world);
-        let was_backed_up = known >= Some(local);
-        let audit = match delta {
+        // Check the store even if all writes were backed up earlier, because it may have lost objects since.
+        let known_restorable = shutdown::backed_up(world);
+        let was_backed_up = known_restorable >= Some(local_revision);
+        let audit = match final_delta {
             FinalDelta::Unreachable => Err("the backup store is unreachable".to_owned()),
             _ if was_backed_up => store.audit(&membership, Depth::Quick, RECHECK_TIMEOUT).await,
             _ => store.audit(&membership, Depth::Quick, READ_TIMEOUT).await,
@@ -79,32 +85,39 @@ impl Executor {
         let restorable = match audit {
             Ok(audit) => audit.revision,
             Err(error) if was_backed_up => {
-                tracing::info!(error, revision = %local, "all writes were backed up, but the store cannot be checked");
+                tracing::info!(
+                    error,
+                    revision = %local_revision,
+                    "all writes were backed up, but the store cannot be checked"
+                );
                 return true;
             }
             Err(error) => {
-                report(known, &error);
+                log_loss_once(known_restorable, &error);
                 return false;
             }
         };
 
-        if restorable < Some(local) {
-            if let Some(obstacle) = shutdown::snapshot_obstacle(world, delta == FinalDelta::Diverged) {
-                report(restorable, obstacle);
+        // `None`, which means that nothing is restorable, also compares as less.
+        if restorable < Some(local_revision) {
+            // A database that may be corrupt must not become the newest backup.
+            let contradicts_deltas = final_delta == FinalDelta::Diverged;
+            if let Some(obstacle) = shutdown::snapshot_obstacle(world, contradicts_deltas) {
+                log_loss_once(restorable, obstacle);
                 return true;
             }
             if let Err(error) = Box::pin(self.snapshot_stopped(world, &membership)).await {
-                report(restorable, &chain(&*error));
+                log_loss_once(restorable, &chain(&*error));
                 return false;
             }
         }
 
-        liveness::record_shutdown(&self.context, world, local, Some(local)).await;
+        liveness::record_shutdown(&self.context, world, local_revision, Some(local_revision)).await;
         true
     }
 
     /// Returns the membership whose writes must be restorable. Fails for adopted data that cannot be backed up yet.
-    async fn shutdown_duty(&self, world: &World) -> Result<Option<Membership>, Cause> {
+    async fn membership_to_back_up(&self, world: &World) -> Result<Option<Membership>, Cause> {
         let Some(store) = self.context.store.as_deref().filter(|_| shutdown::is_adopting(world)) else {
             return Ok(shutdown::duty(world));
         };

@@ -45,6 +45,11 @@ impl Executor {
         }
     }
 
+    /// Returns the receipt of a verified snapshot of the running etcd. Uploads a new one and reads it back, unless an
+    /// earlier attempt left one that is intact and current.
+    ///
+    /// Fails without uploading while a new snapshot would probably fail as the last ones did. Uploads are then limited
+    /// to one per snapshot interval.
     async fn try_snapshot(&self, world: &World) -> Result<SnapshotReceipt, String> {
         let store = self.context.store.as_ref().ok_or("no backup store is configured")?;
         let (membership, node) = world.state.place.zip(world.node()).ok_or("this node is not a cluster member")?;
@@ -65,13 +70,15 @@ impl Executor {
                 reason = %CoreCode::SnapshotDamaged,
                 "previous snapshot failed verification; taking a new one"
             ),
+            // Verification did not finish, usually for lack of disk space, which would affect a new snapshot too.
             Some((taken_at, Err(error))) if has_elapsed(taken_at, world.policy.archive_interval) => {
                 tracing::info!(%error, "previous snapshot failed verification; taking a new one");
             }
             Some((_, Err(error))) => return Err(error.to_string()),
         }
 
-        // Snapshots that were damaged after their verification say nothing about the database.
+        // Two damaged snapshots in a row suggest a damaged database, but only if this node's last attempt failed.
+        // Otherwise they may have been damaged in the store, after their verification.
         let has_failed = world.failures.contains_key(&Kind::Archive);
         if has_failed && let Some(error) = damage_backoff(&damaged, world.policy.archive_interval) {
             return Err(error);
@@ -235,36 +242,54 @@ pub(super) async fn write(
     write_from(store, keys, statement, source, tokio::spawn(pump(snapshot, sink, store.patience(0)))).await
 }
 
-/// Uploads `source`, which the `pump` task fills, as a snapshot. Times out if the store stalls.
+/// Uploads a snapshot from the pipe `source`, while the task `etcd_reader` copies etcd's snapshot stream into that
+/// pipe.
+///
+/// The upload alone decides success. The reader's error only helps to explain a failure. There is no overall timeout:
+/// the reader times out on each chunk, and once it has ended, the upload has a limited time to complete.
 async fn write_from(
     store: &dyn Store,
     keys: &Keys,
     metadata: &SnapshotMetadata,
     mut source: DuplexStream,
-    mut pump: JoinHandle<Result<(), String>>,
+    mut etcd_reader: JoinHandle<Result<(), String>>,
 ) -> Result<StoredSnapshot, String> {
-    let writing = snapshot::write(store, keys, metadata, SnapshotForm::WithDigest, Compression::default(), &mut source);
-    let mut writing = std::pin::pin!(writing);
+    let upload = snapshot::write(store, keys, metadata, SnapshotForm::WithDigest, Compression::default(), &mut source);
+    let mut upload = std::pin::pin!(upload);
 
-    let upload_timeout = store.patience(0) + UPLOAD_TIMEOUT;
-    let (written, pumped) = tokio::select! {
-        // The upload sees a pump failure only as EOF. The actual error follows shortly.
-        written = &mut writing => (Some(written), tokio::time::timeout(PUMP_ERROR_GRACE, &mut pump).await.ok()),
-        pumped = &mut pump => (tokio::time::timeout(upload_timeout, writing).await.ok(), Some(pumped)),
+    let in_flight_data_timeout = store.patience(0);
+    let completion_timeout = in_flight_data_timeout + UPLOAD_TIMEOUT;
+
+    // When one side ends, wait a limited time for the other. A result is `None` if that wait timed out.
+    let (upload_result, reader_result) = tokio::select! {
+        upload_result = &mut upload => {
+            // The upload sees a failed reader only as EOF. The reader's own error follows shortly.
+            let reader_result = tokio::time::timeout(PUMP_ERROR_GRACE, &mut etcd_reader).await.ok();
+            (Some(upload_result), reader_result)
+        }
+        reader_result = &mut etcd_reader => {
+            let upload_result = tokio::time::timeout(completion_timeout, upload).await.ok();
+            (upload_result, Some(reader_result))
+        }
     };
-    pump.abort();
 
-    let pump_error = match pumped {
-        Some(Ok(Err(why))) => Some(why),
+    // A reader that is still running keeps etcd's snapshot open, which makes the database file grow.
+    etcd_reader.abort();
+
+    let reader_error = match reader_result {
+        Some(Ok(Err(error))) => Some(error),
+        // The reader succeeded, panicked or was still running.
         _ => None,
     };
-    match (written, pump_error) {
-        (Some(Ok(snapshot)), _) => Ok(snapshot),
-        (Some(Err(error)), Some(why)) => Err(format!("{}: {why}", chain(&error))),
-        (Some(Err(error)), None) => Err(chain(&error)),
-        (None, Some(why)) => Err(why),
-        (None, None) => Err(format!("completing the upload timed out after {} s", upload_timeout.as_secs())),
-    }
+    let Some(upload_result) = upload_result else {
+        let timed_out = format!("completing the upload timed out after {} s", completion_timeout.as_secs());
+        return Err(reader_error.unwrap_or(timed_out));
+    };
+
+    upload_result.map_err(|upload_error| match reader_error {
+        Some(reader_error) => format!("{}: {reader_error}", chain(&upload_error)),
+        None => chain(&upload_error),
+    })
 }
 
 /// Copies etcd's snapshot stream into a pipe. Each chunk has a timeout, because an open snapshot pins database pages

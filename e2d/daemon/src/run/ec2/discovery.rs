@@ -25,6 +25,10 @@ struct Cache {
     addresses: BTreeSet<SocketAddr>,
 }
 
+/// Polls AWS for peers forever, publishes their addresses as gossip seeds, and reports their zones.
+///
+/// The addresses are cached on disk, so that a restart finds its peers while AWS is down. A failed or empty result
+/// keeps the previous addresses. Problems mark the node as degraded until a poll has none.
 pub(super) async fn run(shared: Arc<Shared>, method: Discovery) {
     let Shared { context, session, .. } = &*shared;
 
@@ -42,7 +46,7 @@ pub(super) async fn run(shared: Arc<Shared>, method: Discovery) {
                 let unresolved_changed = !found.unresolved.keys().eq(&unresolved);
                 unresolved = found.unresolved.keys().cloned().collect();
                 if let Some(error) = found.unresolved.values().next() {
-                    // The instances of an impaired zone may still be running.
+                    // Keep the previous addresses too: instances that EC2 cannot describe may still be running.
                     addresses.extend(context.discovered.borrow().iter());
                     if unresolved_changed {
                         tracing::info!(instances = ?unresolved, %error, "EC2 cannot describe some instances");
@@ -58,6 +62,7 @@ pub(super) async fn run(shared: Arc<Shared>, method: Discovery) {
                 let zones = found.instances.into_iter().filter_map(|instance| instance.zone).collect();
                 shared.report(Event::Zones(zones)).await;
 
+                // EC2 is eventually consistent, so an incomplete result is reported only if it persists.
                 if found.problems.is_empty() {
                     incomplete_since = None;
                 } else {

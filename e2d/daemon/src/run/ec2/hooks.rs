@@ -55,6 +55,10 @@ fn is_termination(target: Option<&str>) -> bool {
     target.is_some_and(|state| state.ends_with("Terminated"))
 }
 
+/// Polls IMDS forever for an Auto Scaling termination or a spot interruption, and tells the reconciler to drain the
+/// node, once per notice. A failed poll is ignored.
+///
+/// Each new target lifecycle state is also published in `target`, for the task that handles lifecycle hooks.
 async fn watch_notices(shared: &Shared, target: &watch::Sender<Target>) {
     let imds = shared.session.imds().await;
     let mut was_interrupted = false;
@@ -88,7 +92,10 @@ async fn watch_notices(shared: &Shared, target: &watch::Sender<Target>) {
     }
 }
 
-/// Drains the node before an instance refresh replaces its root volume. IMDS is not documented to announce that.
+/// Drains the node before an instance refresh replaces its root volume, and cancels the drain if the replacement is
+/// cancelled. Runs forever, unless lifecycle hooks are disabled.
+///
+/// Polls the instance's lifecycle state in Auto Scaling, because IMDS is not documented to announce a replacement.
 async fn watch_root_volume(shared: &Shared, target: &watch::Sender<Target>) {
     if shared.context.config.health.hooks == Hooks::None {
         return;
@@ -101,6 +108,7 @@ async fn watch_root_volume(shared: &Shared, target: &watch::Sender<Target>) {
 
         let state = match shared.session.membership().await {
             Ok(Some(member)) => member.state,
+            // A missing IAM permission is unlikely to be granted soon.
             Err(Error::Denied(_)) => {
                 tokio::time::sleep(LISTING_TIMEOUT).await;
                 continue;
@@ -110,6 +118,7 @@ async fn watch_root_volume(shared: &Shared, target: &watch::Sender<Target>) {
 
         let was_replacing = target.borrow().replaces_root_volume;
         if state == REPLACEMENT_WAIT && !was_replacing {
+            // Publish the target first, so that hook heartbeats run during the wait for clients.
             target.send_modify(|target| target.replaces_root_volume = true);
             wait_for_clients(shared).await;
             shared.report(Event::Terminating { cause: "root volume replacement", grace: HOOK_GRACE }).await;
@@ -160,6 +169,11 @@ enum Step {
     Complete,
 }
 
+/// Extends the Auto Scaling lifecycle hooks of a launch or termination with heartbeats, and completes them once the
+/// node is ready or drained, respectively.
+///
+/// Returns when the transition needs nothing more from e2d, or the reconciler has exited. AWS errors mark the node as
+/// degraded, and are retried.
 async fn serve(shared: &Shared, transition: Transition, lifecycle: &mut watch::Receiver<Lifecycle>) {
     let started = Instant::now();
     loop {
@@ -169,19 +183,20 @@ async fn serve(shared: &Shared, transition: Transition, lifecycle: &mut watch::R
             (Transition::Launch, Lifecycle::Running(Readiness::Starting)) | (Transition::Termination, _) => {
                 Step::Heartbeat
             }
+            // Let the hook time out, so that an instance refresh to a broken image fails.
             (Transition::Launch, _) => Step::Ignore,
         };
         let mut interval =
             if step == Step::Complete { backoff(started, HEARTBEAT_INTERVAL) } else { HEARTBEAT_INTERVAL };
 
         if step != Step::Ignore {
-            let result = Box::pin(apply(shared, transition, step, started)).await;
-            let problem = result.as_ref().err().map(|error| {
+            let is_finished = Box::pin(update_hooks(shared, transition, step, started)).await;
+            let problem = is_finished.as_ref().err().map(|error| {
                 format!("lifecycle hooks: {error}. Next: `e2d doctor`, or set --lifecycle-hooks none if there are none")
             });
             shared.context.degraded.set(Code::LifecycleHookFailed, problem);
 
-            match result {
+            match is_finished {
                 Ok(true) => return,
                 Err(Error::Denied(_)) => interval = backoff(started, Duration::from_mins(5)),
                 _ => {}
@@ -197,7 +212,7 @@ async fn serve(shared: &Shared, transition: Transition, lifecycle: &mut watch::R
 }
 
 /// Heartbeats or completes the transition's hooks. Returns whether the transition needs nothing more from e2d.
-async fn apply(shared: &Shared, transition: Transition, step: Step, started: Instant) -> Result<bool, Error> {
+async fn update_hooks(shared: &Shared, transition: Transition, step: Step, started: Instant) -> Result<bool, Error> {
     let Some(member) = shared.session.membership().await? else { return Ok(started.elapsed() > LISTING_TIMEOUT) };
     match (transition, member.state.as_str()) {
         (Transition::Launch, "Pending:Wait") | (Transition::Termination, "Terminating:Wait" | REPLACEMENT_WAIT) => {}

@@ -12,49 +12,53 @@ use tokio::time::Instant;
 
 const MAX_INTERVAL: Duration = Duration::from_secs(10);
 
+/// Reports this instance's zone, ID and launch details, and then polls EC2 until the reconciler exits.
+///
+/// `suspects` has the instance IDs of unreachable members. Their states tell the planner whether they were terminated.
+/// Polling slows down while that set is unchanged, and pauses while there is nothing to look up.
 pub(super) async fn run(shared: Arc<Shared>, mut suspects: watch::Receiver<BTreeSet<String>>) {
     let mut changed_at = Instant::now();
-    let has_program = shared.context.config.health.cloud_program.is_some();
+    let has_cloud_program = shared.context.config.health.cloud_program.is_some();
 
     let identity = loop {
         match shared.session.identity().await {
             Ok(identity) => break identity,
-            Err(_) if has_program => {}
+            Err(_) if has_cloud_program => {}
             Err(error) => shared.report(Event::Instances(Err(error.to_string()))).await,
         }
         tokio::time::sleep(backoff(changed_at, MAX_INTERVAL)).await;
     };
-    let own = &identity.instance_id;
+    let own_id = &identity.instance_id;
     shared.report(Event::Zone(identity.availability_zone.clone())).await;
 
     // `--cloud-program` uses its own machine names and reports terminations itself.
-    if has_program {
+    if has_cloud_program {
         return;
     }
-    shared.report(Event::Machine(own.clone())).await;
+    shared.report(Event::Machine(own_id.clone())).await;
 
-    let mut knows_launch = false;
+    let mut has_reported_launch = false;
     loop {
         let suspect_ids = suspects.borrow_and_update().clone();
-        if !suspect_ids.is_empty() || !knows_launch {
-            let described = Box::pin(describe(&shared, own, &suspect_ids)).await;
+        if !suspect_ids.is_empty() || !has_reported_launch {
+            let described = Box::pin(describe(&shared, own_id, &suspect_ids)).await;
             if let Ok(lookup) = &described
-                && let Some(own_instance) = lookup.found.iter().find(|instance| instance.id == *own)
+                && let Some(own_instance) = lookup.found.iter().find(|instance| instance.id == *own_id)
                 && let Some(launch) = own_instance.launch.clone()
             {
-                knows_launch = true;
+                has_reported_launch = true;
                 shared.report(Event::Launch(launch)).await;
             }
 
             let listing =
-                described.and_then(|lookup| listing(own, suspect_ids, lookup)).map_err(|error| error.to_string());
+                described.and_then(|lookup| listing(own_id, suspect_ids, lookup)).map_err(|error| error.to_string());
             shared.report(Event::Instances(listing)).await;
         }
 
         match tokio::time::timeout(backoff(changed_at, MAX_INTERVAL), suspects.changed()).await {
             Ok(Ok(())) => changed_at = Instant::now(),
-            Ok(Err(_)) => return,
-            Err(_) => {}
+            Ok(Err(_reconciler_exited)) => return,
+            Err(_elapsed) => {}
         }
     }
 }

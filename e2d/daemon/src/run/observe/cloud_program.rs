@@ -45,18 +45,19 @@ enum CloudError {
     OwnMachineMissing(String),
 }
 
-/// Resolves this machine's name, then polls the state of the machines in `suspects`.
+/// Runs the operator's `--cloud-program` to learn this machine's name, and then to ask which of `suspects`, the
+/// machines of unreachable members, were terminated. Sends each answer as an event, until the reconciler exits.
 pub(super) async fn run(
     program: Utf8PathBuf,
     events: mpsc::Sender<Event>,
     mut suspects: watch::Receiver<BTreeSet<String>>,
 ) {
-    let mut own = None;
+    let mut own_name = None;
     let mut last_error = String::new();
 
     loop {
-        let names = suspects.borrow_and_update().clone();
-        let has_nothing_to_ask = own.is_some() && names.is_empty();
+        let suspect_names = suspects.borrow_and_update().clone();
+        let has_nothing_to_ask = own_name.is_some() && suspect_names.is_empty();
         if has_nothing_to_ask {
             match suspects.changed().await {
                 Ok(()) => continue,
@@ -64,9 +65,10 @@ pub(super) async fn run(
             }
         }
 
-        let event = match &own {
-            None => name(&program).await.map(|name| Event::Machine(own.insert(name).clone())),
-            Some(own) => terminated(&program, own, &names).await.map(Event::Terminated),
+        let event = match &own_name {
+            // `insert` keeps the name, so this is not asked again once it has succeeded.
+            None => name(&program).await.map(|name| Event::Machine(own_name.insert(name).clone())),
+            Some(own_name) => terminated(&program, own_name, &suspect_names).await.map(Event::Terminated),
         };
         match event {
             Ok(event) => {

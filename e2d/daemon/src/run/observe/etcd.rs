@@ -86,6 +86,11 @@ fn is_own_marker(marker: &str, child: &Child) -> bool {
     token.is_none_or(|token| token.rsplit('-').next().is_some_and(|claim| marker.contains(claim)))
 }
 
+/// Polls the local etcd whenever it is running, and sends each result to the reconciler, until that exits. Also trims
+/// etcd's log file.
+///
+/// Polling is fastest while etcd starts. After that, `activity` sets the interval, and any change to it triggers a
+/// poll.
 pub(super) async fn run(
     context: Arc<Context>,
     executor: Arc<Executor>,
@@ -113,8 +118,8 @@ pub(super) async fn run(
         hash.follow(child.as_ref().map(|child| child.pid()));
         let now = context.now();
 
-        let mut serves = false;
-        let mut locked = false;
+        let mut has_quorum = false;
+        let mut is_auth_rejected = false;
         let mut awaits_marker = false;
         if let Some(child) = child {
             if now.since(trimmed_at) >= TRIM_INTERVAL {
@@ -124,20 +129,23 @@ pub(super) async fn run(
                 }
             }
 
-            let seen = observer.poll(Some(&child), now, PollOptions { members: true, metrics: true }).await;
-            let mut poll = to_poll(&seen);
+            let observation = observer.poll(Some(&child), now, PollOptions { members: true, metrics: true }).await;
+            let mut poll = to_poll(&observation);
             poll.free_bytes = durable::free_bytes(&context.data_dir).ok();
-            serves = poll.members.is_some();
-            locked = poll.locked;
+            // The member list is available only with quorum.
+            has_quorum = poll.members.is_some();
+            is_auth_rejected = poll.locked;
 
-            poll.auth = auth::state(&client, &seen).await;
-            let rejection = if locked { auth::rejection(&seen) } else { None };
-            lockout.update(&context, rejection, serves);
+            poll.auth = auth::state(&client, &observation).await;
+            let rejection = if is_auth_rejected { auth::rejection(&observation) } else { None };
+            lockout.update(&context, rejection, has_quorum);
 
-            let metrics = seen.metrics.as_ref().and_then(|metrics| metrics.as_ref().ok());
-            poll.stalled = stall.poll(child.pid(), &context.data_dir, now, serves, metrics);
+            let metrics = observation.metrics.as_ref().and_then(|metrics| metrics.as_ref().ok());
+            poll.stalled = stall.poll(child.pid(), &context.data_dir, now, has_quorum, metrics);
 
-            if child.gate() == Gate::Gated && serves {
+            // After a restore, members compare keyspace hashes before they open their client ports. Writing the restore
+            // marker key changes the hash, so wait for that first.
+            if child.gate() == Gate::Gated && has_quorum {
                 let marker = client.marker().await.ok();
                 poll.marker = marker.map(|value| String::from_utf8_lossy(&value.unwrap_or_default()).into_owned());
                 awaits_marker = !poll.marker.as_ref().is_some_and(|marker| is_own_marker(marker, &child));
@@ -154,7 +162,8 @@ pub(super) async fn run(
             return;
         }
 
-        let has_started = (serves && !awaits_marker) || locked;
+        // An etcd that rejects e2d's credentials is up, so fast polling would not help.
+        let has_started = (has_quorum && !awaits_marker) || is_auth_rejected;
         let interval = match (has_started, activity.borrow().0) {
             (false, _) => STARTING_INTERVAL,
             (true, Activity::Joining) => JOINING_INTERVAL,
@@ -179,8 +188,10 @@ fn unpublished_learner_status(metrics: &Metrics) -> Option<Status> {
     Some(Status { leader: None, term: 0, index, revision, learner: true })
 }
 
-fn to_poll(seen: &Observation) -> EtcdPoll {
-    let status = seen.status.as_ref().and_then(|status| status.as_ref().ok());
+/// Converts etcd's raw responses into the reconciler's type. A request that failed or was skipped becomes `None`. The
+/// caller fills in the fields that need further I/O.
+fn to_poll(observation: &Observation) -> EtcdPoll {
+    let status = observation.status.as_ref().and_then(|status| status.as_ref().ok());
     let alarms = status.map(e2d_etcd::client::Status::alarms);
     let corrupt = alarms.as_ref().map(|alarms| alarms.iter().any(|alarm| alarm.kind == AlarmKind::Corrupt));
     let nospace_member = |alarm: &Alarm| (alarm.kind == AlarmKind::NoSpace).then_some(alarm.member);
@@ -193,11 +204,11 @@ fn to_poll(seen: &Observation) -> EtcdPoll {
         revision: status.revision,
         learner: status.learner,
     });
-    let is_rejected = auth::rejection(seen).is_some();
-    let metrics = seen.metrics.as_ref().and_then(|metrics| metrics.as_ref().ok());
-    let learner_status = metrics.and_then(unpublished_learner_status);
+    let is_auth_rejected = auth::rejection(observation).is_some();
+    let metrics = observation.metrics.as_ref().and_then(|metrics| metrics.as_ref().ok());
+    let learner_status_from_metrics = metrics.and_then(unpublished_learner_status);
 
-    let members = seen.members.as_ref().and_then(|members| members.as_ref().ok());
+    let members = observation.members.as_ref().and_then(|members| members.as_ref().ok());
     let to_member = |member: &e2d_etcd::client::Member| Member {
         id: member.id,
         name: member.name.clone(),
@@ -207,10 +218,11 @@ fn to_poll(seen: &Observation) -> EtcdPoll {
     };
 
     EtcdPoll {
-        unpublished: status.is_none() && !is_rejected && learner_status.is_some(),
-        status: status.or(learner_status),
+        // A new learner responds only on its metrics endpoint until it has published its name to the cluster.
+        unpublished: status.is_none() && !is_auth_rejected && learner_status_from_metrics.is_some(),
+        status: status.or(learner_status_from_metrics),
         // A learner accepts no password, so its status comes from its metrics until it is promoted.
-        locked: is_rejected && learner_status.is_none(),
+        locked: is_auth_rejected && learner_status_from_metrics.is_none(),
         corrupt,
         nospace,
         space: metrics.map(|metrics| DatabaseSize {
@@ -219,9 +231,9 @@ fn to_poll(seen: &Observation) -> EtcdPoll {
             quota_bytes: metrics.quota_bytes,
         }),
         members: members.map(|members| members.iter().map(to_member).collect()),
-        at: seen.at,
-        listening_since: seen.listening_since,
-        heard: seen.heard.clone(),
+        at: observation.at,
+        listening_since: observation.listening_since,
+        heard: observation.heard.clone(),
         ..EtcdPoll::default()
     }
 }

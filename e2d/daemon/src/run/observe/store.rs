@@ -42,6 +42,10 @@ const MAX_SNAPSHOTS: usize = 5000;
 /// Identifies the error for a replica that is configured as the primary store.
 pub(in crate::run) const IS_REPLICA: &str = "is a backup replica";
 
+/// Polls the backup store, if there is one, and sends each result to the reconciler, until that exits.
+///
+/// `pace` has the wanted interval and the sequence number of the latest poll request. A change to either triggers a
+/// full poll at once. Each result carries the sequence number, so that the reconciler can discard stale ones.
 pub(in crate::run) async fn run(
     context: Arc<Context>,
     events: mpsc::Sender<Event>,
@@ -63,7 +67,7 @@ pub(in crate::run) async fn run(
         replica_ahead: None,
     }));
 
-    let is_metered = matches!(context.config.site.store, StoreUrl::Bucket(_));
+    let is_billed_per_request = matches!(context.config.site.store, StoreUrl::Bucket(_));
     let mut previous_pace = None;
     let mut changed_at = Instant::now();
     loop {
@@ -72,18 +76,20 @@ pub(in crate::run) async fn run(
         let has_pace_changed = previous_pace != Some((interval, request_seq));
         previous_pace = Some((interval, request_seq));
 
-        let mut ttl = Duration::ZERO;
+        // To limit S3 costs, poll less often and reuse the listing for longer while nothing changes.
+        let mut listing_ttl = Duration::ZERO;
         if has_pace_changed {
             changed_at = Instant::now();
-        } else if is_metered {
-            ttl = pace::listing_ttl(interval, changed_at.elapsed());
+        } else if is_billed_per_request {
+            listing_ttl = pace::listing_ttl(interval, changed_at.elapsed());
             interval = pace::poll_interval(interval, changed_at.elapsed());
         }
 
         let poller = poller.clone();
         let keyring = context.keyring();
-        let task = tokio::spawn(async move { poll_once(&mut *poller.lock().await, &keyring, ttl).await });
-        if !report_poll(task, &events, |poll| Event::Store { request_seq, poll: Box::new(poll) }).await {
+        let task = tokio::spawn(async move { poll_once(&mut *poller.lock().await, &keyring, listing_ttl).await });
+        let is_delivered = report_poll(task, &events, |poll| Event::Store { request_seq, poll: Box::new(poll) }).await;
+        if !is_delivered {
             return;
         }
 
@@ -151,9 +157,12 @@ struct Warnings {
 }
 
 impl Warnings {
+    /// Warns if more snapshots are unreadable than at the last poll, or if the store has newly exceeded the listing
+    /// limit. Remembers both, so that an unchanged problem is logged only once.
     fn log(&mut self, store: &str, contents: &Contents) {
-        let unread = contents.archives.iter().filter_map(|listed| listed.unread.as_ref());
-        let unreadable: Vec<&String> = contents.unreadable.iter().map(|other| &other.reason).chain(unread).collect();
+        let verification_errors = contents.archives.iter().filter_map(|listed| listed.unread.as_ref());
+        let unreadable: Vec<&String> =
+            contents.unreadable.iter().map(|other| &other.reason).chain(verification_errors).collect();
 
         if unreadable.len() > self.unreadable {
             let first = unreadable.first().map_or("", |reason| reason.as_str());
@@ -181,8 +190,11 @@ impl Warnings {
     }
 }
 
-/// Reads the lineage object, then lists the backups. The store counts as empty only if both succeed.
-/// A listing younger than `ttl` is reused while the lineage object is unchanged.
+/// Reads the lineage object, lists the backups, and summarizes both for the planner and the node's status. A listing
+/// younger than `ttl` is reused while the lineage object is unchanged.
+///
+/// Fails if either read fails, so that an unreachable store never looks empty. Also fails if the lineage object is
+/// malformed, or the store is a replica. The caller decides whether to trust the key that signed the object.
 async fn poll_once(poller: &mut Poller, keyring: &Keyring, ttl: Duration) -> Result<StorePoll, StorePollError> {
     // Taken first, so that a failed poll leaves nothing to reuse.
     let cached = poller.listing.take();
@@ -193,6 +205,7 @@ async fn poll_once(poller: &mut Poller, keyring: &Keyring, ttl: Duration) -> Res
     let mut truncated_lineage = None;
     let lineage = match object {
         None => None,
+        // Keep the version, so that the leader can replace the object with a conditional write.
         Some(object) if lineage::is_truncated(&object.bytes) => {
             truncated_lineage = Some(Version(object.version.0));
             None
@@ -205,20 +218,20 @@ async fn poll_once(poller: &mut Poller, keyring: &Keyring, ttl: Duration) -> Res
         }
     };
 
-    let stored = lineage.as_ref().map(|(lineage, _)| lineage);
-    let lineage_id = stored.map(|lineage| lineage.lineage);
-    if let Some(stored) = stored
+    let stored_lineage = lineage.as_ref().map(|(lineage, _)| lineage);
+    let lineage_id = stored_lineage.map(|lineage| lineage.lineage);
+    if let Some(stored_lineage) = stored_lineage
         && let Some(source) = poller.unreported_restore_source.take()
     {
-        origin::log(&**poller.reader.store(), stored, &source).await;
+        origin::log(&**poller.reader.store(), stored_lineage, &source).await;
     }
 
     let reusable = cached.filter(|cached| cached.version == version && cached.at.elapsed() < ttl);
     let listing = match reusable {
         Some(cached) => cached,
-        None => list(poller, version, stored).await.map_err(|error| classify_error(&error))?,
+        None => list(poller, version, stored_lineage).await.map_err(|error| classify_error(&error))?,
     };
-    let Listing { contents, auth: record, is_replica, last_written, replica_in_use, .. } =
+    let Listing { contents, auth: auth_record, is_replica, last_written, replica_in_use, .. } =
         &*poller.listing.insert(listing);
     if *is_replica {
         let store = poller.reader.store().describe();
@@ -226,17 +239,18 @@ async fn poll_once(poller: &mut Poller, keyring: &Keyring, ttl: Duration) -> Res
     }
 
     // The backups of `--restore-from` rule out an empty bootstrap, even while their store is unreachable (S2).
-    let elsewhere =
+    let external_backups =
         if poller.has_restore_source && lineage.is_none() { OtherBackups::Old } else { OtherBackups::Nothing };
     poller.warnings.log(&poller.reader.store().describe(), contents);
 
-    let seen = snapshots(contents);
-    let is_usable =
-        |snapshot: &&SnapshotInfo| snapshot.verified && stored.is_some_and(|lineage| snapshot.is_usable_for(lineage));
-    let newest = seen.iter().filter(is_usable).max_by_key(|snapshot| (snapshot.epoch, snapshot.revision));
+    let readable_snapshots = snapshots(contents);
+    let is_usable = |snapshot: &&SnapshotInfo| {
+        snapshot.verified && stored_lineage.is_some_and(|lineage| snapshot.is_usable_for(lineage))
+    };
+    let newest = readable_snapshots.iter().filter(is_usable).max_by_key(|snapshot| (snapshot.epoch, snapshot.revision));
     let newest = newest.and_then(|newest| contents.find(newest.id));
     let verified_at = newest.map(|listed| listed.archive.manifest.created_at);
-    let restorable = restorable(contents, stored);
+    let restorable = restorable(contents, stored_lineage);
 
     let drilled = last_drill(contents, lineage_id, Timestamp::now());
     let drill = drilled.as_ref().map(|RecordedDrill { epoch, drill, .. }| DrillInfo {
@@ -248,12 +262,12 @@ async fn poll_once(poller: &mut Poller, keyring: &Keyring, ttl: Duration) -> Res
     let view = StoreView {
         lineage,
         drill,
-        archives: seen,
+        archives: readable_snapshots,
         closed: unreadable(contents),
         damaged: damaged(contents),
-        others: contents.others().max(elsewhere),
+        others: contents.others().max(external_backups),
         auth: AuthView {
-            record: record.clone(),
+            record: auth_record.clone(),
             snapshots: auth::states(contents),
             has_credentials: poller.has_credentials,
         },
@@ -274,7 +288,11 @@ async fn poll_once(poller: &mut Poller, keyring: &Keyring, ttl: Duration) -> Res
     })
 }
 
-/// Lists the backups, and reads the auth record of the stored lineage.
+/// Lists the backups, and reads what is cached with the listing. `lineage` is the store's lineage object, and `version`
+/// its version.
+///
+/// With a lineage object, reads etcd's recorded auth state and the highest revision ever backed up. Without one, checks
+/// whether the store only looks new: it may itself be a replica, or its replica may still have backups.
 async fn list(
     poller: &mut Poller,
     version: Option<e2d_backup::store::Version>,
@@ -300,8 +318,12 @@ async fn list(
         return Ok(listing);
     }
 
+    // Without a lineage object, there is no revision to compare with the replica's.
     poller.compares_replica = false;
+    // Only a replica has a copy of the lineage object.
     listing.is_replica = lineage::read_copy(store).await?.is_some();
+
+    // Backups in the replica rule out an empty bootstrap (S2). With `--restore-from`, it is ruled out anyway.
     let is_empty = listing.contents.archives.is_empty() && listing.contents.others() == OtherBackups::Nothing;
     if let Some(replica) = &poller.replica
         && is_empty

@@ -57,7 +57,9 @@ impl Reconciler {
         });
     }
 
-    /// Applies a poll, and announces readiness the first time etcd serves clients.
+    /// Records a poll of the local etcd in the world, and notifies systemd the first time etcd serves clients.
+    ///
+    /// If the poll lacks the status, members, alarms or database size, the previous observation is kept.
     pub(super) fn on_etcd_poll(&mut self, poll: EtcdPoll) {
         let at = poll.at;
         // Ignore a poll that started before the current etcd process did.
@@ -66,7 +68,8 @@ impl Reconciler {
             return;
         }
 
-        let claim = self.world.state.place.map(|membership| membership.claim.to_string());
+        // A new learner can get stuck before it has published its name to the cluster. Track since when, so that the
+        // planner can restart it, and withhold its status, so that it is not promoted first (S4).
         let is_unpublished = poll.unpublished && republish::applies(&self.world);
         let has_data = poll.status.is_some_and(|status| status.index > 0);
         let etcd = &mut self.world.etcd;
@@ -78,8 +81,8 @@ impl Reconciler {
         };
 
         if !is_unpublished && let Some(value) = poll.status {
-            let before = etcd.status.replace(Seen { value, at });
-            let has_new_revision = before.is_none_or(|before| before.value.revision != value.revision);
+            let previous = etcd.status.replace(Seen { value, at });
+            let has_new_revision = previous.is_none_or(|previous| previous.value.revision != value.revision);
             if has_new_revision {
                 etcd.written_at = Some(at);
             }
@@ -92,6 +95,9 @@ impl Reconciler {
         etcd.listening_since = poll.listening_since;
         etcd.heard.extend(poll.heard);
         etcd.hash = poll.hash;
+
+        // Restored data can contain the marker key of an earlier restore. This epoch's marker names its claim.
+        let claim = self.world.state.place.map(|membership| membership.claim.to_string());
         etcd.marked = poll.marker.map(|marker| claim.is_some_and(|claim| marker.contains(&claim)));
 
         if let Some(members) = poll.members {
@@ -100,8 +106,8 @@ impl Reconciler {
         if let Some(alarm) = poll.corrupt {
             self.on_corrupt_alarm(alarm, at);
         }
-        if let Some(full) = poll.nospace {
-            self.on_nospace_alarms(full, at);
+        if let Some(alarmed_members) = poll.nospace {
+            self.on_nospace_alarms(alarmed_members, at);
         }
         if let Some(space) = poll.space {
             self.on_database_size(space, at);

@@ -108,7 +108,8 @@ impl Reconciler {
         }
     }
 
-    /// Updates the degraded conditions that follow from the world and the plan.
+    /// Sets or clears three of the degraded conditions in the node's status: etcd is crash-looping, the plan is blocked
+    /// by a damaged snapshot, and members reject each other's certificates.
     pub(super) fn update_degraded(&mut self, report: &Report) {
         let world = &self.world;
         if world.serves() {
@@ -116,6 +117,8 @@ impl Reconciler {
         }
 
         let crash_loop = if world.crashes.is_looping() {
+            // Tell the operator whether e2d will replace this member's data from its peers, or why not. If a newly
+            // installed etcd binary may be the cause, even a single-node cluster reports the obstacle itself.
             let next = match resync::obstacle(world) {
                 Some(_) if world.size() == 1 && !e2d_core::protocol::upgrade::is_unproven(world) => {
                     "there is no other member to resync from"
@@ -160,8 +163,10 @@ impl Reconciler {
         messages
     }
 
-    /// Publishes the current status to the admin API and the metrics endpoint.
+    /// Publishes the current status to the admin API and the metrics endpoint, with advice for the operator. Also
+    /// records in the gossiped node details whether etcd is down because of a full disk.
     pub(super) fn publish(&mut self, report: &Report) {
+        // `wanted` is the desired cluster size. The metrics are copy-on-write, so write only if it has changed.
         if self.metrics.numbers.wanted != self.world.size() {
             self.numbers_mut().wanted = self.world.size();
         }
@@ -174,6 +179,7 @@ impl Reconciler {
             advice.extend(context.restore_unavailable.clone());
         }
         advice.extend(context.degraded.messages(Code::LifecycleRuleDangerous));
+        // An unreadable replica blocks a bootstrap, so this error matters only until a cluster exists.
         if self.world.lineage().is_none() {
             advice.extend(self.backups.replica_error.clone());
         }

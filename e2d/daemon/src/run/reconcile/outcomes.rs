@@ -9,12 +9,18 @@ use e2d_core::observe::Seen;
 use e2d_core::plan::Track;
 
 impl Reconciler {
-    /// Applies the outcome of an action to the world, and records it.
+    /// Handles a finished action: frees its track for the next one, applies its effect to the world, and records it in
+    /// the metrics and the decision log. Then finishes the operator request behind it, if any, and polls what it may
+    /// have changed.
+    ///
+    /// A conflict, where another node won a conditional write, counts as a failure. A drill that found a bad backup
+    /// counts as a successful action.
     pub(super) fn on_action_done(&mut self, track: Track, action: &Action, outcome: &Outcome) {
         let kind = action.kind();
         let now = self.world.now;
         let decision = self.busy[track as usize].take().unwrap_or_default();
         if track == Track::Backup {
+            // No snapshot is in progress any more.
             self.world.upkeep.archives = false;
         }
 
@@ -46,6 +52,7 @@ impl Reconciler {
             (_, Outcome::Failed(why)) => {
                 tracing::warn!(act = %action, error = %why, reason = %kind.code(), "action failed");
             }
+            // From here on, the action has succeeded.
             (Action::Identify(identity), _) => self.world.on_identity_saved(identity.clone()),
             (Action::Remember(state), _) => self.world.on_state_saved((**state).clone()),
             (Action::Recall(saved), _) => self.world.on_cluster_state_saved((**saved).clone()),
@@ -72,6 +79,7 @@ impl Reconciler {
             _ => {}
         }
 
+        // Saving the cluster state to disk would flood the decision log.
         let is_routine = matches!(action, Action::Recall(_));
         let message = match outcome {
             Outcome::Conflict(message) | Outcome::Failed(message) | Outcome::Drilled { message, .. } => message.clone(),
@@ -93,6 +101,12 @@ impl Reconciler {
         }
         self.finish_request(track, kind, outcome);
 
+        self.poll_after_action(action, outcome);
+    }
+
+    /// Requests a poll of the backup store or of etcd if the action may have changed it, even if it failed.
+    fn poll_after_action(&mut self, action: &Action, outcome: &Outcome) {
+        let kind = action.kind();
         let store_writers =
             [Kind::WriteLineage, Kind::Archive, Kind::Conserve, Kind::ReadBack, Kind::Import, Kind::Drill];
         // A failed restore may have marked its snapshot as damaged.

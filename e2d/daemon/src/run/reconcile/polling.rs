@@ -74,7 +74,10 @@ impl Reconciler {
         self.store_polling.awaited.is_some()
     }
 
-    /// Sets the polling interval, and requests a poll if another node may have changed the store.
+    /// Sets the backup store's polling interval, normally to the `planned` one.
+    ///
+    /// Also requests an immediate poll if another node may have changed the store: a peer has appeared or left, has
+    /// started or finished a snapshot, or this node has gained or lost leadership.
     pub(super) fn pace_store_polling(&mut self, planned: Duration) {
         let world = &self.world;
         let peers: Vec<_> = world.peer_states().map(|(node, state)| (node, state.archives)).collect();
@@ -98,8 +101,10 @@ impl Reconciler {
             && world.peer_states().any(|(_, state)| state.serves_clients());
 
         let interval = if lacks_snapshot && world.serves() {
+            // A member cannot upload its final delta until it has seen a verified snapshot of its epoch.
             planned.min(AWAITING_SNAPSHOT_INTERVAL)
         } else if is_spare {
+            // A node without data beside a serving cluster has nothing to restore, so it can poll slowly.
             SETTLED_POLL_INTERVAL
         } else {
             planned

@@ -29,27 +29,29 @@ pub(super) struct Forecast {
 }
 
 impl Reconciler {
-    /// Records the database size, and updates the forecast.
+    /// Records the database size, forecasts when it will reach its quota, and warns once when that is near.
     pub(super) fn on_database_size(&mut self, space: DatabaseSize, at: Moment) {
         self.world.etcd.space = Some(Seen { value: space, at });
 
+        // A different claim means a new epoch, as after a restore, to which the earlier samples do not apply.
         let claim = self.world.state.place.map(|membership| membership.claim);
         if self.forecast.claim != claim {
             self.forecast = Forecast { claim, ..Forecast::default() };
         }
 
         // The forecast changes at most once an hour.
-        if !self.forecast.growth.record(at, space.used_bytes) {
+        let has_new_sample = self.forecast.growth.record(at, space.used_bytes);
+        if !has_new_sample {
             return;
         }
-        let left = self.forecast.growth.time_left(space);
-        self.numbers_mut().full_in = left;
+        let time_to_quota = self.forecast.growth.time_left(space);
+        self.numbers_mut().full_in = time_to_quota;
 
         // Hysteresis keeps the warning from flapping.
         let horizon = if self.forecast.has_warned { WARNING_HORIZON * 2 } else { WARNING_HORIZON };
-        let is_soon = left.is_some_and(|left| left < horizon);
+        let is_soon = time_to_quota.is_some_and(|time_to_quota| time_to_quota < horizon);
         if is_soon && !self.forecast.has_warned {
-            let days = left.unwrap_or_default().as_secs() / DAY.as_secs();
+            let days = time_to_quota.unwrap_or_default().as_secs() / DAY.as_secs();
             let DatabaseSize { used_bytes, quota_bytes, .. } = space;
             tracing::warn!(
                 days,

@@ -133,16 +133,20 @@ fn hold_reply(outcome: Result<Option<Hold>, String>) -> Result<Reply, RequestErr
 }
 
 impl Reconciler {
-    /// Handles a request immediately, or queues it.
+    /// Handles an operator's request from the admin API.
+    ///
+    /// Queries, holds on automatic actions and leadership transfers start at once. The other requests must not overlap
+    /// with planned actions, so they are queued and validated later. During a shutdown or re-exec, only the upgrade
+    /// status is served.
     pub(super) async fn on_request(&mut self, request: Request) {
-        let leaving = self.world.stopping || self.service.reexec;
+        let is_exiting = self.world.stopping || self.service.reexec;
 
         match &request.order {
             Operation::UpgradeStatus => {
                 let overview = operator::upgrade::overview(&self.world, None);
                 let _ = request.answer.send(Ok(Reply::Upgrade(overview)));
             }
-            _ if leaving => self.reply(request, Err(RequestError::stopping())),
+            _ if is_exiting => self.reply(request, Err(RequestError::stopping())),
 
             Operation::Hold { reason, span } => {
                 let reason = reason.clone();
@@ -154,6 +158,7 @@ impl Reconciler {
                 self.reply(request, hold_reply(outcome));
             }
             Operation::Release => {
+                // An empty reason releases the hold. The result is `Ok(None)` if there was none.
                 let outcome = self.issue_hold("", Duration::ZERO).await;
                 if matches!(outcome, Ok(Some(_))) {
                     tracing::info!("hold released; automatic actions resumed");
@@ -240,40 +245,47 @@ impl Reconciler {
         self.requests.waiting.push_back(PendingRequest { request, since, poll_requested_at: self.world.now });
     }
 
-    /// Returns whether a request still needs a poll of the store or, for a pause or recovery, a fresh quorum check.
+    /// Returns whether a queued operator request must keep waiting for fresh observations before it is validated. After
+    /// a timeout, it is validated against what is known.
     fn awaits_poll(&self, waiting: &PendingRequest) -> bool {
         let World { now, store, trouble: store_error, etcd, policy, .. } = &self.world;
         let operation = &waiting.request.order;
         let waited = now.since(waiting.since);
 
-        let pauses = matches!(operation, Operation::End { will: RequestKind::Pause, .. }) && self.world.serves();
+        // Confirm quorum before a pause. `read_at` is the time of the last successful linearizable read.
+        let is_pause_with_quorum =
+            matches!(operation, Operation::End { will: RequestKind::Pause, .. }) && self.world.serves();
         let awaits_read = etcd.read_at <= Some(waiting.poll_requested_at);
-        if pauses && awaits_read && now.since(waiting.poll_requested_at) < policy.observation_ttl {
+        if is_pause_with_quorum && awaits_read && now.since(waiting.poll_requested_at) < policy.observation_ttl {
             return true;
         }
 
-        // Quorum is still reported for a while after its loss. Wait until a new read confirms it, or the reports expire.
-        let recovers = matches!(operation, Operation::End { will: RequestKind::Recover, .. });
+        // A recovery is for a cluster without quorum, but quorum is still reported for a while after its loss. Wait
+        // until a new read confirms it, or the reports expire.
+        let is_recovery = matches!(operation, Operation::End { will: RequestKind::Recover, .. });
         let is_quorum_reported = self.world.serves() || self.world.peer_states().any(|(_, state)| state.serves());
         let may_expire = waited < policy.observation_ttl + GOSSIP_DELAY;
         let is_confirmed = etcd.read_at > Some(waiting.since);
-        if recovers && is_quorum_reported && may_expire && !is_confirmed {
+        if is_recovery && is_quorum_reported && may_expire && !is_confirmed {
             return true;
         }
 
+        // A challenge asks, through the backup store, whether members that were declared lost are still running.
         let awaits_challenge =
             matches!(operation, Operation::End { lost, .. } if liveness::is_pending(&self.world, lost));
         if awaits_challenge && waited < CHALLENGE_TIMEOUT {
             return true;
         }
 
-        let resizes = matches!(operation, Operation::Resize { dry_run: false, .. });
-        if resizes && operator::resize::awaits_members(&self.world, waiting.since) {
+        // A resize waits until every member is known to be up or down.
+        let is_resize = matches!(operation, Operation::Resize { dry_run: false, .. });
+        if is_resize && operator::resize::awaits_members(&self.world, waiting.since) {
             return true;
         }
 
-        let polls = store.iter().map(|seen| seen.at).chain(store_error.iter().map(|seen| seen.at));
-        let has_polled = polls.max().is_some_and(|at| at > waiting.poll_requested_at);
+        // A failed poll of the store also ends the wait.
+        let store_poll_times = store.iter().map(|seen| seen.at).chain(store_error.iter().map(|seen| seen.at));
+        let has_polled = store_poll_times.max().is_some_and(|at| at > waiting.poll_requested_at);
         needs_store(operation) && policy.has_store && waited < POLL_TIMEOUT && !has_polled
     }
 
@@ -289,6 +301,11 @@ impl Reconciler {
         }
     }
 
+    /// Validates a dequeued operator request, and starts its action on the idle `track`. The reply is prepared here,
+    /// and sent when the action has succeeded.
+    ///
+    /// Refusals and dry runs are answered at once. A refusal that may be transient puts the request back in the queue,
+    /// until a timeout that counts from its arrival.
     fn start_request(&mut self, track: Track, waiting: PendingRequest) {
         let PendingRequest { request, since, .. } = &waiting;
         if self.world.stopping || self.service.reexec {
@@ -301,16 +318,17 @@ impl Reconciler {
             return;
         }
 
-        let mut answer = None;
+        let mut custom_reply = None;
         let validated = match &request.order {
             Operation::Resize { change, dry_run } => match resize::validate(&self.world, change, *dry_run, &request.by)
             {
+                // There is nothing to write.
                 Ok((reply, None)) => {
                     let _ = waiting.request.answer.send(Ok(Reply::Resized(Box::new(reply))));
                     return;
                 }
                 Ok((reply, Some(write))) => {
-                    answer = Some(Reply::Resized(Box::new(reply)));
+                    custom_reply = Some(Reply::Resized(Box::new(reply)));
                     Ok(write)
                 }
                 Err(refused) => Err(refused),
@@ -318,13 +336,15 @@ impl Reconciler {
             &Operation::Upgrade { change, dry_run } => return self.start_upgrade(track, waiting, change, dry_run),
             Operation::Remove { member, .. } => operator::remove(&self.world, *member, &request.by).map(Action::Remove),
             Operation::Defragment(member) => operator::defragment(&self.world, *member),
+            // A pause, resume, restore or recovery.
             Operation::End { will, lost, .. } => operator::request_epoch_end(&self.world, *will, lost, &request.by),
             Operation::Quarantine { dry_run } => {
                 let seq = self.world.lineage().map_or(0, |lineage| lineage.seq);
                 let what = abandoned::consequence(&self.world);
-                answer = what.map(|what| Reply::Ended { ordered: !dry_run, what, seq });
+                custom_reply = what.map(|what| Reply::Ended { ordered: !dry_run, what, seq });
                 abandoned::release(&self.world, &request.by)
             }
+            // `Save` is the only other operation that is queued.
             _ => operator::check_snapshot(&self.world).map(|()| Action::Archive),
         };
 
@@ -333,20 +353,21 @@ impl Reconciler {
         let is_resume = matches!(request.order, Operation::End { will: RequestKind::Resume, .. });
         let is_retry = waiting.poll_requested_at > *since;
         match validated {
-            // The last poll is outdated, or a challenge has just started.
+            // The last poll of the store is outdated, or members that may still be running have time left to respond.
             Err(RequestRefusedError::NotLooked | RequestRefusedError::Unsafe(Reason::ChallengePending { .. }))
                 if self.world.now.since(*since) < CHALLENGE_TIMEOUT =>
             {
                 let since = *since;
                 self.enqueue(waiting.request, since);
             }
+            // A member blocks the defragmentation, for example while it catches up after its own.
             Err(RequestRefusedError::Unsafe(Reason::NotDefragmented { .. }))
                 if self.world.now.since(*since) < SETTLE_TIMEOUT =>
             {
                 let since = *since;
                 self.enqueue(waiting.request, since);
             }
-            // An earlier write landed although its response was lost.
+            // The cluster has already resumed: an earlier attempt's write landed although its response was lost.
             Err(RequestRefusedError::Stands { epoch, state: LineageState::Live }) if is_resume && is_retry => {
                 let seq = self.world.lineage().map_or(0, |lineage| lineage.seq);
                 let what = format!("epoch {epoch} is live");
@@ -355,12 +376,12 @@ impl Reconciler {
             Err(refused) => self.reply(waiting.request, Err(request_error(&refused))),
 
             Ok(action) if is_dry_run => {
-                let reply = answer.unwrap_or_else(|| success_reply(&action, false));
+                let reply = custom_reply.unwrap_or_else(|| success_reply(&action, false));
                 let _ = waiting.request.answer.send(Ok(reply));
             }
             Ok(action) => {
                 tracing::info!(act = %action, by = request.by, "starting requested action");
-                let reply = answer.unwrap_or_else(|| success_reply(&action, true));
+                let reply = custom_reply.unwrap_or_else(|| success_reply(&action, true));
                 self.requests.current[track as usize] = Some((waiting, reply));
                 self.begin(track, "operator", action);
             }

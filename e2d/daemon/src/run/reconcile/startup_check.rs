@@ -16,27 +16,30 @@ impl Reconciler {
         }
     }
 
-    /// Persists a peer's check, then answers it.
+    /// Answers a peer that asks, before it starts etcd, whether its disk was rolled back.
+    ///
+    /// The peer's start counter is saved to disk first, so that its reuse is detected even after this node restarts.
+    /// There is no answer if that write fails, or if the request is malformed or names a node other than its sender.
     async fn answer_startup_check(&mut self, incoming: e2d_gossip::IncomingRequest) {
         let Ok(check) = serde_json::from_slice::<StartupRequest>(&incoming.body) else { return };
         if check.node != incoming.from.node {
             return;
         }
 
-        let (reply, saved) = startup_check::answer_request(&self.world, &check);
+        let (reply, cluster_state) = startup_check::answer_request(&self.world, &check);
         // A repeated check is already persisted, so it needs no write.
-        if saved == self.world.recall {
+        if cluster_state == self.world.recall {
             self.gossip.answer(&incoming, &reply).await;
             return;
         }
 
         let state_dir = self.context.state_dir.clone();
-        let content = saved.clone();
+        let content = cluster_state.clone();
         let written = tokio::task::spawn_blocking(move || files::write_cluster_state(&state_dir, &content)).await;
 
         match written {
             Ok(Ok(())) => {
-                self.world.recall = saved;
+                self.world.recall = cluster_state;
                 self.gossip.answer(&incoming, &reply).await;
             }
             Ok(Err(error)) => tracing::warn!(

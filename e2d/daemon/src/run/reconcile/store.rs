@@ -19,23 +19,27 @@ use tokio::time::Instant;
 const LAG_WARNING: Duration = Duration::from_secs(30);
 
 impl Reconciler {
-    /// Applies a poll of the store, unless another cluster owns its lineage object.
+    /// Records a poll of the backup store in the world and the metrics.
+    ///
+    /// The lineage object is signed with its cluster's gossip key. If that signature is not trusted, the store belongs
+    /// to another cluster, and the poll counts as failed. So does a poll that found the object truncated.
     pub(super) fn on_store_poll(&mut self, poll: Result<StorePoll, StorePollError>) {
-        let known = self.world.lineage().map(|lineage| lineage.lineage);
+        let own_lineage_id = self.world.lineage().map(|lineage| lineage.lineage);
         let has_no_data = matches!(self.world.data, None | Some(DataDir::Empty | DataDir::Unseen(_)));
         let is_new_node = has_no_data && self.world.state.phase == Phase::Empty;
         let is_trusted = |owner_key, lineage: &Lineage| match owner_key {
             OwnerKey::Newest | OwnerKey::Previous => true,
             // `--lineage` overrides the check: the CA key may have been lost with the machines.
             _ if is_new_node && self.world.policy.follows == Some(lineage.lineage) => true,
-            // Anyone can forge this MAC, so trust it only for the lineage that this node already knows.
-            OwnerKey::Keyless => known == Some(lineage.lineage),
+            // Clusters without TLS sign with a well-known key, so trust it only for this node's own lineage.
+            OwnerKey::Keyless => own_lineage_id == Some(lineage.lineage),
             OwnerKey::Unknown => false,
         };
 
         let trusted = poll.and_then(|mut poll| match &poll.view.lineage {
             Some((lineage, _)) if !is_trusted(poll.owner_key, lineage) => Err(foreign_owner_error(lineage)),
             _ => {
+                // Tells the planner to sign the object again with the current key.
                 poll.view.former_mark = poll.owner_key != OwnerKey::Newest;
                 Ok(poll)
             }
@@ -44,6 +48,7 @@ impl Reconciler {
         match trusted {
             Ok(StorePoll { truncated_lineage: Some(version), view, .. }) => self.on_truncated_lineage(version, &view),
             Ok(poll) => {
+                // The metrics are copy-on-write.
                 let has_changed = self.metrics.numbers.verified_at != poll.verified_at
                     || self.metrics.numbers.left_out != poll.omitted_snapshots;
                 if has_changed {
@@ -101,7 +106,10 @@ impl Reconciler {
         self.backups.replica_error = error;
     }
 
-    /// Applies a progress report from the delta writer.
+    /// Records a report from the delta writer in the world, for the planner, and in the metrics.
+    ///
+    /// In the metrics, `changes` has the backed-up revision and when the backups last had every write. `not_recorded`
+    /// is the upload error in the node's status, and is empty while uploads work.
     pub(super) fn on_delta_progress(&mut self, progress: DeltaProgress) {
         match progress {
             DeltaProgress::Through(through) => {
@@ -115,9 +123,12 @@ impl Reconciler {
                     self.set_backed_up_revision(through);
                 }
             }
+            // Tracks how much a restore would have to replay on top of the last snapshot.
             DeltaProgress::Uploaded(cost) => self.world.upkeep.replay_bytes += cost,
+            // The chain of deltas broke. The new one needs a snapshot at or after this revision.
             DeltaProgress::Restarted(at) => self.world.record_begins = Some(at),
             DeltaProgress::Stalled(through, why) => {
+                // If no upload has succeeded yet, start measuring the lag now.
                 if self.metrics.numbers.changes.is_none() && deltas::are_restorable(&self.world) {
                     self.set_backed_up_revision(through);
                 }

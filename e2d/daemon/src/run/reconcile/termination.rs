@@ -68,9 +68,13 @@ impl Reconciler {
         }
     }
 
-    /// Releases the termination hook once the final delta is uploaded, and idles until the instance shuts down.
+    /// Finishes a shutdown after etcd has stopped.
     ///
-    /// Exiting would let a service manager restart etcd, which would then accept writes that are never backed up.
+    /// After a termination notice, backs up the last writes, releases the lifecycle hook by publishing `Drained`, and
+    /// idles until a stop signal arrives. Exiting earlier would let a service manager restart etcd, which would then
+    /// accept writes that are never backed up.
+    ///
+    /// Returns `Stopped` after a stop signal, or `Reexec`, to start afresh, if the termination is cancelled.
     pub(super) async fn await_shutdown(&mut self, inbox: &mut mpsc::Receiver<Event>) -> LoopExit {
         let stopped_at = self.world.now;
         while !self.service.exiting {
@@ -85,7 +89,8 @@ impl Reconciler {
 
             let is_drained = *self.observers.lifecycle.borrow() == Lifecycle::Drained;
             if !is_drained {
-                if self.flush().await {
+                let is_backup_finished = self.flush().await;
+                if is_backup_finished {
                     self.flush_replica().await;
                     // Scaling to zero leaves only the backups, as a pause does, so check that no lifecycle rule deletes
                     // them.
@@ -101,6 +106,7 @@ impl Reconciler {
                 }
             }
 
+            // Handle events until the next tick, which retries an unfinished backup.
             let next_tick = tokio::time::Instant::now() + IDLE_TICK;
             while !self.service.exiting
                 && let Ok(event) = tokio::time::timeout_at(next_tick, inbox.recv()).await
@@ -111,6 +117,8 @@ impl Reconciler {
 
         let is_drained = *self.observers.lifecycle.borrow() == Lifecycle::Drained;
         if !is_drained {
+            // The stop signal came before any drain had finished. Stopping etcd backs up the last writes, but that step
+            // never ran if etcd had already exited.
             let was_already_down =
                 matches!(self.world.etcd.process, Process::Exited { .. }) && !self.executor.has_tried_final_backup();
             if was_already_down {
