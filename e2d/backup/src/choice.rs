@@ -138,7 +138,10 @@ impl SelectionCriteria {
     }
 }
 
-/// Selects the newest eligible snapshot.
+/// Selects the snapshot to restore: the newest verified one that belongs to this cluster's history. If there is none,
+/// [`Trust::PreferVerified`] falls back to the newest unverified one.
+///
+/// The result also says why each newer snapshot was skipped, or why every snapshot was if none is chosen.
 #[must_use]
 pub fn choose<'a>(contents: &'a Contents, criteria: &SelectionCriteria) -> Choice<'a> {
     let mut ranked: Vec<(Rank, &ListedSnapshot)> =
@@ -148,19 +151,17 @@ pub fn choose<'a>(contents: &'a Contents, criteria: &SelectionCriteria) -> Choic
         std::cmp::Reverse((epoch, revision, listed.archive.manifest.raft_index, name))
     });
 
-    let acceptable = || ranked.iter().filter(|(_, listed)| criteria.exclusion_reason(listed).is_none());
-    let verified = acceptable().find(|(_, listed)| listed.verified.is_some());
+    let eligible = || ranked.iter().filter(|(_, listed)| criteria.exclusion_reason(listed).is_none());
+    let verified = eligible().find(|(_, listed)| listed.verified.is_some());
     let chosen = match criteria.trust {
         Trust::Verified => verified,
-        Trust::PreferVerified => verified.or_else(|| acceptable().next()),
+        Trust::PreferVerified => verified.or_else(|| eligible().next()),
     };
 
+    // Give every other snapshot a reason. An eligible one that is newer can only have lost by being unverified.
     let not_chosen = ranked.iter().filter(|(_, listed)| chosen.is_none_or(|(_, chosen)| chosen != listed));
-    let listed = not_chosen.map(|(rank, listed)| {
-        let failed = || listed.drill.as_ref()?.failure_reason().map(|reason| SkipReason::Failed(reason.to_owned()));
-        let unverified =
-            || failed().or(listed.unread.clone().map(SkipReason::Unread)).unwrap_or(SkipReason::Unverified);
-        let why = criteria.exclusion_reason(listed).unwrap_or_else(unverified);
+    let restorable = not_chosen.map(|(rank, listed)| {
+        let why = criteria.exclusion_reason(listed).unwrap_or_else(|| why_unverified(listed));
         (*rank, SkippedSnapshot { name: rank.2, id: Some(listed.archive.id), why })
     });
 
@@ -172,13 +173,29 @@ pub fn choose<'a>(contents: &'a Contents, criteria: &SelectionCriteria) -> Choic
     let incomplete = contents.incomplete.iter().map(|name| by_name(*name, SkipReason::Incomplete));
 
     // Report only the snapshots that rank above the chosen one, newest first.
-    let mut others: Vec<(Rank, SkippedSnapshot)> = listed.chain(damaged).chain(unreadable).chain(incomplete).collect();
-    others.retain(|(rank, _)| chosen.is_none_or(|(chosen, _)| rank > chosen));
-    others.sort_unstable_by_key(|(rank, _)| std::cmp::Reverse(*rank));
+    let mut skipped: Vec<(Rank, SkippedSnapshot)> =
+        restorable.chain(damaged).chain(unreadable).chain(incomplete).collect();
+    skipped.retain(|(rank, _)| chosen.is_none_or(|(chosen, _)| rank > chosen));
+    skipped.sort_unstable_by_key(|(rank, _)| std::cmp::Reverse(*rank));
 
     Choice {
         chosen: chosen.map(|(_, listed)| *listed),
-        passed_over: others.into_iter().map(|(_, passed_over)| passed_over).collect(),
+        passed_over: skipped.into_iter().map(|(_, passed_over)| passed_over).collect(),
+    }
+}
+
+/// Returns why a snapshot does not count as verified: a restore drill failed, its verification result cannot be read,
+/// or it has none.
+fn why_unverified(listed: &ListedSnapshot) -> SkipReason {
+    if let Some(drill) = &listed.drill
+        && let Some(reason) = drill.failure_reason()
+    {
+        return SkipReason::Failed(reason.to_owned());
+    }
+
+    match &listed.unread {
+        Some(read_error) => SkipReason::Unread(read_error.clone()),
+        None => SkipReason::Unverified,
     }
 }
 

@@ -267,8 +267,11 @@ impl Keys {
         Ok(Rewrapped::Done)
     }
 
-    /// Returns a data key, the version of its object, and the index of the master key that unwrapped it. If `id` is
-    /// given, any other data key is rejected.
+    /// Reads the wrapped (encrypted) data key at `location`, and decrypts it with one of the configured master keys.
+    ///
+    /// Returns the data key, the version of its object, and the index of that master key. The data key must have the ID
+    /// `id`, or by default the one that its object records. If no master key works, returns the most useful error: a
+    /// temporary failure, then a refusal, then a wrong key, and otherwise that the master key is not configured.
     async fn unwrap(
         &self,
         store: &dyn Store,
@@ -278,39 +281,40 @@ impl Keys {
         let failed = |source| KeyError::Store { place: location.clone(), source };
         let malformed = || KeyError::Malformed { place: location.clone() };
 
-        let found = store.get(&location.object, MAX_MANIFEST_BYTES).await.map_err(failed)?;
-        let found = found.ok_or_else(|| KeyError::Missing { place: location.clone() })?;
-        let wrapped = WrappedKey::decode(&found.bytes).ok_or_else(malformed)?;
+        let object = store.get(&location.object, MAX_MANIFEST_BYTES).await.map_err(failed)?;
+        let object = object.ok_or_else(|| KeyError::Missing { place: location.clone() })?;
+        let wrapped = WrappedKey::decode(&object.bytes).ok_or_else(malformed)?;
         let bytes = wrapped.bytes().ok_or_else(malformed)?;
         let id = id.unwrap_or(wrapped.data_key_id);
 
-        let name = wrapped.master_id();
-        let mut error = KeyError::Unknown { place: location.clone(), master: name.to_owned() };
+        let master_id = wrapped.master_id();
+        let mut best_error = KeyError::Unknown { place: location.clone(), master: master_id.to_owned() };
         // All passphrases have the same ID, so try every key that matches.
-        for (at, master) in self.masters.iter().enumerate() {
-            if !master.may_be(name) {
+        for (index, master) in self.masters.iter().enumerate() {
+            if !master.may_be(master_id) {
                 continue;
             }
 
             let source = match master.unwrap(&wrapped.wrapping, &bytes).await.map(DataKey::from) {
-                Ok(key) if key.id() == id => return Ok((key, found.version, at)),
+                Ok(key) if key.id() == id => return Ok((key, object.version, index)),
+                // Decryption yielded another data key, which counts as a wrong master key.
                 Ok(_) => MasterKeyError::Unfit,
                 Err(source) => source,
             };
 
             // A key that could not be tried may be the right one, so a mismatch must not hide its error.
             let is_more_relevant = match source {
-                MasterKeyError::Unfit => master.id() == name && matches!(error, KeyError::Unknown { .. }),
+                MasterKeyError::Unfit => master.id() == master_id && matches!(best_error, KeyError::Unknown { .. }),
                 MasterKeyError::Refused(_) | MasterKeyError::Unreachable(_) => {
-                    error.disposition() != Disposition::Retry
+                    best_error.disposition() != Disposition::Retry
                 }
             };
             if is_more_relevant {
-                error = KeyError::Master { place: location.clone(), master: name.to_owned(), source };
+                best_error = KeyError::Master { place: location.clone(), master: master_id.to_owned(), source };
             }
         }
 
-        Err(error)
+        Err(best_error)
     }
 }
 

@@ -133,12 +133,16 @@ impl Copier {
         Self { route, node, source, pruner: Pruner::default(), failed_copies: Mutex::default() }
     }
 
-    /// Checks that the replica can take this source's backups, and finds those that it lacks. Writes nothing.
+    /// Checks that the replica, a second backup store, can take the source store's backups, and finds those that it
+    /// lacks. Writes nothing.
+    ///
+    /// Fails if only one of the stores is encrypted, if the replica belongs to another cluster or source or is in a
+    /// later epoch, or if the latest snapshot cannot be opened.
     pub async fn plan(&mut self, now: Timestamp) -> Result<Plan, ReplicaError> {
-        let Route { source, replica, keep, .. } = &*self.route;
-        let url = replica.store.describe();
+        let Route { source, replica, .. } = &*self.route;
+        let replica_url = replica.store.describe();
         match (source.keys.encrypts(), replica.keys.encrypts()) {
-            (true, false) => return Err(ReplicaError::NoKey(url)),
+            (true, false) => return Err(ReplicaError::NoKey(replica_url)),
             (false, true) => return Err(ReplicaError::UnencryptedSource(source.store.describe())),
             _ => {}
         }
@@ -148,35 +152,47 @@ impl Copier {
         let object = object.ok_or_else(|| ReplicaError::NoLineage(source.store.describe()))?;
         let lineage = decode(source, &object)?;
 
+        // A replica keeps its lineage object under another key. One under the normal key marks a primary store.
         if let Some(primary) = lineage::read(&*replica.store).await? {
             return Err(match decode(replica, &primary)?.lineage {
-                id if id == lineage.lineage => ReplicaError::SameStore(url),
-                id => ReplicaError::OtherPrimary(url, id),
+                id if id == lineage.lineage => ReplicaError::SameStore(replica_url),
+                id => ReplicaError::OtherPrimary(replica_url, id),
             });
         }
 
-        let copied = self.pruner.snapshots(&replica.store, &replica.keys).await?;
-        let contents = self.source.snapshots().await?;
-        match self.route.marker(lineage.lineage).await?.lineage {
-            None if owner::is_foreign(&*replica.store, &copied, &contents, &lineage).await? => {
-                return Err(ReplicaError::NotEmpty(url));
+        let replica_contents = self.pruner.snapshots(&replica.store, &replica.keys).await?;
+        let source_contents = self.source.snapshots().await?;
+
+        let replica_lineage = self.route.marker(lineage.lineage).await?.lineage;
+        match replica_lineage {
+            // The store is not marked as a replica, and holds another cluster's backups.
+            None if owner::is_foreign(&*replica.store, &replica_contents, &source_contents, &lineage).await? => {
+                return Err(ReplicaError::NotEmpty(replica_url));
             }
             Some(stored) if stored.epoch > lineage.epoch => {
-                return Err(ReplicaError::LaterEpoch { store: url, found: stored.epoch, expected: lineage.epoch });
+                return Err(ReplicaError::LaterEpoch {
+                    store: replica_url,
+                    found: stored.epoch,
+                    expected: lineage.epoch,
+                });
             }
             _ => {}
         }
+
+        // A clone of the source has the same lineage, so also check the source URL that the replica has recorded.
         self.route.check_primary().await?;
 
-        if let Some(reason) = plan::newest_unreadable(&contents) {
+        if let Some(reason) = plan::newest_unreadable(&source_contents) {
             return Err(ReplicaError::Unreadable { store: source.store.describe(), reason: reason.to_owned() });
         }
-        let contents = plan::without_locked(contents, &copied, &lineage)
-            .map_err(|reason| ReplicaError::Unreadable { store: url, reason })?;
 
-        let failed = self.failed_copies();
-        let is_given_up = |name| failed.get(&name).is_some_and(|count| *count >= MAX_COPY_ATTEMPTS);
-        Ok(Plan::new((lineage, object.bytes), &contents, &copied, (keep, now), replica.keys.encrypts(), is_given_up))
+        // Never overwrite a copy that the replica's master keys cannot open: the configured key may be the wrong one.
+        let source_contents = plan::without_locked(source_contents, &replica_contents, &lineage)
+            .map_err(|reason| ReplicaError::Unreadable { store: replica_url, reason })?;
+
+        let failure_counts = self.failed_copies();
+        let is_out_of_attempts = |name| failure_counts.get(&name).is_some_and(|count| *count >= MAX_COPY_ATTEMPTS);
+        Ok(Plan::new(lineage, object.bytes, &source_contents, &replica_contents, &self.route, now, is_out_of_attempts))
     }
 
     /// Marks an empty store as this lineage's replica, which must precede any copy. Later it updates the replica's

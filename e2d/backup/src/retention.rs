@@ -64,7 +64,11 @@ pub async fn find(
     find_from(store, contents, lineage, now, rules, &mut Cursors::new()).await
 }
 
-/// Like [`find`], but lists each stream's deltas from its cursor, and advances the cursors.
+/// Finds what the retention `rules` no longer keep of this lineage: snapshots, deltas, packs of deltas, unused data
+/// keys and abandoned uploads. Deletes nothing.
+///
+/// A stream is the deltas of one epoch's etcd cluster. `cursors` records where the listing of each stream resumes, and
+/// is advanced on the assumption that the caller deletes the result.
 async fn find_from(
     store: &dyn Store,
     contents: &Contents,
@@ -81,13 +85,13 @@ async fn find_from(
     let readable = contents.archives.iter().filter(|listed| listed.unread.is_none()).map(|listed| &listed.archive);
     let damaged = contents.damaged.iter().filter_map(|damaged| damaged.archive.as_deref());
     let prunable = readable.chain(damaged).filter(|snapshot| expired.contains(&snapshot.id));
-    let mut found =
+    let mut to_delete =
         PrunableBackups { archives: prunable.map(StoredSnapshot::name).collect(), ..PrunableBackups::default() };
-    found.archives.sort_unstable();
+    to_delete.archives.sort_unstable();
 
     let past = lineage.history.iter().map(|past| Stream { epoch: past.epoch, cluster: past.cluster_id });
     let current = Stream { epoch: lineage.epoch, cluster: lineage.cluster_id() };
-    let ours: BTreeSet<Stream> = past.chain([current]).collect();
+    let lineage_streams: BTreeSet<Stream> = past.chain([current]).collect();
 
     let recent = now.saturating_sub_unsigned(rules.keep_all_age().as_secs())..=now;
     let is_expired = |&DeltaName { stream, follows, last, written_at, .. }: &DeltaName| {
@@ -95,28 +99,30 @@ async fn find_from(
         is_delta_expired(&delta, &snapshots, lineage, now, rules)
     };
 
-    let locations = key_locations(store).await?;
-    cursors.retain(|stream, _| ours.contains(stream));
-    for stream in ours.iter().copied() {
+    let data_keys = key_locations(store).await?;
+    cursors.retain(|stream, _| lineage_streams.contains(stream));
+    for stream in lineage_streams.iter().copied() {
         let cursor = cursors.entry(stream).or_default();
-        // A data key is deleted only after a fresh listing of its stream.
-        let has_data_key = || locations.iter().any(|(owner, _)| *owner == stream);
+        // Skip a past stream that is known to be empty, unless it still has a data key: that is deleted only after a
+        // fresh listing.
+        let has_data_key = || data_keys.iter().any(|(owner, _)| *owner == stream);
         if stream == current || !cursor.is_empty || has_data_key() {
-            found.segments.extend(cursor.scan(store, stream, &recent, &is_expired).await?);
+            to_delete.segments.extend(cursor.scan(store, stream, &recent, &is_expired).await?);
         }
     }
 
     // Keep the current stream's keys: a new writer may not have uploaded its first delta yet.
     let is_unused = |stream: &Stream| *stream != current && cursors.get(stream).is_some_and(|cursor| cursor.is_empty);
-    let unused_keys = locations.into_iter().filter(|(stream, _)| is_unused(stream));
-    found.keys = unused_keys.map(|(_, location)| location.object()).collect();
+    let unused_keys = data_keys.into_iter().filter(|(stream, _)| is_unused(stream));
+    to_delete.keys = unused_keys.map(|(_, location)| location.object()).collect();
 
+    // `keys` holds object keys, so it takes the expired packs too.
     let packs = list_packs(store, None).await?.into_iter().map(|(pack, _)| pack);
-    let expired_packs = packs.filter(|pack| ours.contains(&pack.range.stream) && is_expired(&pack.range));
-    found.keys.extend(expired_packs.map(|pack| pack.key()));
+    let expired_packs = packs.filter(|pack| lineage_streams.contains(&pack.range.stream) && is_expired(&pack.range));
+    to_delete.keys.extend(expired_packs.map(|pack| pack.key()));
 
-    found.remains = abandoned_uploads(contents, &snapshots, lineage);
-    Ok(found)
+    to_delete.remains = abandoned_uploads(contents, &snapshots, lineage);
+    Ok(to_delete)
 }
 
 pub(crate) fn retention_candidates(contents: &Contents, lineage: &Lineage) -> Vec<SnapshotEntry> {

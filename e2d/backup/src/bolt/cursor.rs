@@ -105,6 +105,7 @@ impl Cursor {
         self.leaf = None;
         self.start(bolt, reached)?;
 
+        // Walk the B+tree depth first. The stack holds the pages from the root down, each with its next element.
         while let Some(frame) = self.stack.last_mut() {
             if frame.next == frame.page.count {
                 self.stack.pop();
@@ -120,6 +121,7 @@ impl Cursor {
                     frame.page.copy(&mut bolt.file, leaf.key.clone(), &mut self.key)?;
                     let id = frame.page.id;
                     self.leaf = Some(leaf);
+                    // Keys that are out of order mean that the file is corrupt.
                     self.bound.check_leaf_key(id, &self.key)?;
                     return Ok(true);
                 }

@@ -54,11 +54,15 @@ impl<F: Read + Write + Seek> Extension<F> {
         Ok(Self { bolt, buckets, pending: Vec::new(), first_pending })
     }
 
-    /// Starts appending after a bucket's last record. A missing bucket is created.
+    /// Prepares to append records after the last one of a bbolt bucket, which need not exist yet.
+    ///
+    /// The returned [`Tail`] describes the right edge of the bucket's B+tree, where new leaves will be attached: the
+    /// branch pages on the way to the last leaf (`spine`), and the last key.
     pub fn begin_append(&mut self, bucket: &[u8]) -> Result<Tail, BoltError> {
         let mut tail = Tail::default();
-        let mut next = match self.root(bucket)? {
+        let mut page_id = match self.root(bucket)? {
             Some(Bucket(Root::Page(root))) => root,
+            // A small bucket is stored inline and has no pages to extend, so its records are written again.
             inline_or_missing => {
                 self.copy(&mut tail, inline_or_missing, &BTreeMap::new())?;
                 return Ok(tail);
@@ -68,16 +72,17 @@ impl<F: Read + Write + Seek> Extension<F> {
         // Descend to the rightmost leaf, and record the branches on the way.
         let mut reached = ReachedPages::new(self.bolt.meta());
         loop {
-            let page = self.bolt.page(next)?;
-            reached.mark(next, page.length)?;
+            let page = self.bolt.page(page_id)?;
+            // This fails on a page that was already visited, so a cycle in a corrupt file ends the loop.
+            reached.mark(page_id, page.length)?;
             if tail.spine.len() == MAX_DEPTH {
-                return Err(BoltError::Page { page: next, what: "the tree is too deep" });
+                return Err(BoltError::Page { page: page_id, what: "the tree is too deep" });
             }
 
             match page.kind {
                 Kind::Branch => {
                     let children = self.children(&page)?;
-                    next = children.last().map_or(0, |(_, child)| *child);
+                    page_id = children.last().map_or(0, |(_, child)| *child);
                     tail.spine.push(children);
                 }
                 Kind::Leaf => {
@@ -85,9 +90,9 @@ impl<F: Read + Write + Seek> Extension<F> {
                         page.copy(&mut self.bolt.file, page.leaf(last)?.key, &mut tail.last)?;
                         // The root is the bucket's only leaf, so it becomes the first child of the new root.
                         if tail.spine.is_empty() {
-                            let mut first = Vec::new();
-                            page.copy(&mut self.bolt.file, page.leaf(0)?.key, &mut first)?;
-                            tail.leaves.push((first, next));
+                            let mut first_key = Vec::new();
+                            page.copy(&mut self.bolt.file, page.leaf(0)?.key, &mut first_key)?;
+                            tail.leaves.push((first_key, page_id));
                         }
                     }
                     return Ok(tail);
@@ -248,36 +253,37 @@ impl<F: Read + Write + Seek> Extension<F> {
     }
 }
 
-/// Splits one level's children into branch pages. Each gets at least two children, unless there is only one in total.
+/// Distributes the children of one B+tree level over branch pages, and returns each page's range of indexes into
+/// `children`. A page gets at least two children even if they exceed `page_bytes`, unless there is only one in total.
 fn split(children: &[Child], page_bytes: usize) -> Vec<Range<usize>> {
-    let mut parts = Vec::new();
+    let mut pages = Vec::new();
     let mut start = 0;
-    let mut filled = HEADER_BYTES;
-    for (at, (key, _)) in children.iter().enumerate() {
+    let mut used_bytes = HEADER_BYTES;
+    for (index, (key, _)) in children.iter().enumerate() {
         let size = ELEMENT_BYTES + key.len();
-        let has_two_children = at >= start + 2;
-        if has_two_children && filled + size > page_bytes {
-            parts.push(start..at);
-            start = at;
-            filled = HEADER_BYTES;
+        let has_two_children = index >= start + 2;
+        if has_two_children && used_bytes + size > page_bytes {
+            pages.push(start..index);
+            start = index;
+            used_bytes = HEADER_BYTES;
         }
-        filled += size;
+        used_bytes += size;
     }
 
     let has_one_child_left = children.len() == start + 1;
-    if has_one_child_left && let Some(before) = parts.last_mut() {
+    if has_one_child_left && let Some(previous) = pages.last_mut() {
         // Avoid a single child: take one from the previous branch, or join that branch, which may use overflow pages.
-        if before.len() > 2 {
-            before.end -= 1;
+        if previous.len() > 2 {
+            previous.end -= 1;
             start -= 1;
         } else {
-            before.end = children.len();
-            return parts;
+            previous.end = children.len();
+            return pages;
         }
     }
 
-    parts.push(start..children.len());
-    parts
+    pages.push(start..children.len());
+    pages
 }
 
 #[derive(Debug, Default)]

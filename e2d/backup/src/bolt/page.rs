@@ -45,6 +45,9 @@ pub(super) struct Branch {
 }
 
 impl Page {
+    /// Reads the branch or leaf page `id` of a bbolt file, and fails if its header is inconsistent with the file.
+    ///
+    /// A page with large records continues in overflow pages. To bound memory, only their start is loaded into `head`.
     pub(super) fn read<R: Read + Seek>(file: &mut R, meta: &Meta, id: u64) -> Result<Self, BoltError> {
         let corrupt = |what| BoltError::Page { page: id, what };
         let is_meta_page = id < 2;
@@ -58,8 +61,8 @@ impl Page {
         file.seek(SeekFrom::Start(start))?;
         file.read_exact(&mut head)?;
 
-        let (own_id, kind, count, overflow) = header(&head).ok_or_else(|| corrupt("invalid page type"))?;
-        if own_id != id {
+        let (id_in_header, kind, count, overflow) = header(&head).ok_or_else(|| corrupt("invalid page type"))?;
+        if id_in_header != id {
             return Err(corrupt("page ID mismatch"));
         }
         let length = overflow + 1;

@@ -144,7 +144,12 @@ impl Objects {
     }
 
     /// Adds the snapshot to `contents` as restorable, damaged, unreadable or incomplete.
+    ///
+    /// `parts` says which of the snapshot's objects the store's listing showed, and `self` caches their contents.
+    /// *Damaged* means corrupt. An *unreadable* snapshot may be intact, but this node lacks the key, the permission or
+    /// support for its format.
     pub(super) fn classify_into(&self, contents: &mut Contents, keys: &Keys, name: SnapshotName, parts: &Parts) {
+        // The manifest is written last, so without it the upload is in progress or was abandoned.
         if parts.manifest.is_none() {
             let has_other_parts = parts.data_bytes.is_some() || parts.key.is_some();
             if has_other_parts {
@@ -167,6 +172,7 @@ impl Objects {
             Some((_, ReadResult::Done(Err(ManifestProblem::Unreadable(reason))) | ReadResult::Unreadable(reason))) => {
                 contents.unreadable.push(UnreadableSnapshot { name, lineage: None, reason: reason.clone() });
             }
+            // The manifest was deleted after the listing, or has not been read.
             Some((_, ReadResult::Gone)) | None => {}
         }
     }
@@ -194,9 +200,14 @@ impl Objects {
         }
     }
 
+    /// Adds a snapshot that has a valid manifest and no encryption problem to one of the lists in `contents`.
+    ///
+    /// It is damaged if its data object is missing, has the wrong size or has failed verification, and unreadable if
+    /// that object's size cannot be read. Otherwise it is restorable, whether or not it has been verified.
     fn classify_readable(&self, contents: &mut Contents, snapshot: &StoredSnapshot, parts: &Parts) {
         let name = snapshot.name();
         let expected_bytes = snapshot.manifest.stored.size_bytes;
+        // A listing can miss a data object that was just written. Its size was then requested separately.
         let stored_bytes = match (parts.data_bytes, &self.data_bytes) {
             (Some(size_bytes), _) => Some(size_bytes),
             (None, Some(ReadResult::Done(size_bytes))) => Some(*size_bytes),
@@ -208,18 +219,19 @@ impl Objects {
             (None, Some(ReadResult::Gone) | None) => None,
         };
 
-        let mut damaged = |reason| {
+        let mut add_as_damaged = |reason| {
             contents.damaged.push(DamagedSnapshot { name, archive: Some(Box::new(snapshot.clone())), reason });
         };
         match stored_bytes {
-            None => return damaged(DATA_MISSING.to_owned()),
+            None => return add_as_damaged(DATA_MISSING.to_owned()),
             Some(size_bytes) if size_bytes != expected_bytes => {
-                return damaged(format!("{SIZE_MISMATCH}: found {size_bytes} bytes, expected {expected_bytes}"));
+                return add_as_damaged(format!("{SIZE_MISMATCH}: found {size_bytes} bytes, expected {expected_bytes}"));
             }
             Some(_) => {}
         }
 
-        let (check, unread) = match &self.check.0 {
+        // The check object records the result of verification. Its cached copy counts only while it is still listed.
+        let (check, check_read_error) = match &self.check.0 {
             Some((_, ReadResult::Done(Some(check)))) if parts.check.is_some() => (Some(check), None),
             Some((_, ReadResult::Unreadable(reason))) if parts.check.is_some() => (None, Some(reason.clone())),
             _ => (None, None),
@@ -228,17 +240,26 @@ impl Objects {
         // Ignore a verification result that belongs to another snapshot, or that reports a lower revision than the
         // manifest's, which is impossible.
         let is_plausible = |check: &&Check| {
-            let found = if let Outcome::Sound(found) = &check.outcome { Some(found.revision) } else { None };
-            check.archive == snapshot.id && found.is_none_or(|found| found >= snapshot.manifest.revision)
+            let has_possible_revision = match &check.outcome {
+                Outcome::Sound(database) => database.revision >= snapshot.manifest.revision,
+                Outcome::Damaged { .. } => true,
+            };
+            check.archive == snapshot.id && has_possible_revision
         };
 
         match check.filter(is_plausible) {
-            Some(Check { outcome: Outcome::Damaged { reason }, .. }) => damaged(reason.clone()),
-            sound => {
-                let drill = sound.and_then(|check| check.drill.clone());
+            Some(Check { outcome: Outcome::Damaged { reason }, .. }) => add_as_damaged(reason.clone()),
+            passed_check => {
+                // A drill is a trial restore. A snapshot that failed one stays listed, but as unverified.
+                let drill = passed_check.and_then(|check| check.drill.clone());
                 let has_failed_drill = drill.as_ref().is_some_and(|drill| drill.failure_reason().is_some());
-                let verified = if has_failed_drill { None } else { sound.cloned() };
-                contents.archives.push(ListedSnapshot { archive: snapshot.clone(), verified, drill, unread });
+                let verified = if has_failed_drill { None } else { passed_check.cloned() };
+                contents.archives.push(ListedSnapshot {
+                    archive: snapshot.clone(),
+                    verified,
+                    drill,
+                    unread: check_read_error,
+                });
             }
         }
     }

@@ -19,6 +19,8 @@ async fn read(store: &Arc<dyn Store>, key: &Key, span: Span) -> Result<(u64, Vec
     Ok((download.size_bytes, bytes))
 }
 
+/// Checks that a large object streamed through one handle of a store can be read in byte ranges through another. A
+/// range is clamped to the object's end, and every read reports the size of the whole object.
 pub(super) async fn large_object_supports_range_reads(stores: Handles) -> Result<(), Violation> {
     let key = key("archives/1/large")?;
     let bytes = noise(3, SIZE);

@@ -9,7 +9,8 @@ use tokio::task::JoinSet;
 const WRITERS: usize = 8;
 const ROUNDS: usize = 25;
 
-/// Releases all writers at once, checks that exactly one won and that its bytes are stored, and returns its version.
+/// Checks that a store's conditional write is atomic. Several writers put `key` at once under the same `condition`:
+/// exactly one must succeed and have its bytes stored, and the rest must get a conflict. Returns the winner's version.
 async fn race(stores: &Handles, key: &Key, condition: Condition) -> Result<Version, Violation> {
     let barrier = Arc::new(Barrier::new(WRITERS));
     let mut writers = JoinSet::new();

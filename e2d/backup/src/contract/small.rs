@@ -95,6 +95,8 @@ pub(super) async fn delete_is_permanent_and_idempotent(stores: Handles) -> Resul
     create(&stores[1], &gone, b"again").await.map(drop)
 }
 
+/// Checks that a store neither merges nor alters keys that URL encoding, case folding or a file system could confuse.
+/// Each object holds its own key, and is written through one handle of the store and read through another.
 pub(super) async fn keys_with_special_characters_stay_distinct(stores: Handles) -> Result<(), Violation> {
     let long = "n".repeat(200);
     let odd = [

@@ -201,6 +201,9 @@ impl<R: Read + Seek> Database<R> {
         Ok(())
     }
 
+    /// Reads etcd's `meta` bucket: the raft position and membership, the storage version and the compaction revisions.
+    /// A compaction that was scheduled but has not finished also counts for `compact_revision`. Marks the bucket's
+    /// pages in `reached`.
     fn meta(&mut self, reached: &mut ReachedPages) -> Result<Meta, DatabaseError> {
         let mut meta = Meta::default();
         self.walk("meta", reached, |key, value| {
@@ -261,7 +264,10 @@ impl<R: Read + Seek> Database<R> {
     }
 }
 
-/// Validates the whole database. All buckets share one page bitmap, which detects a page that belongs to two.
+/// Walks the buckets of an etcd database to validate them, and returns a summary of its contents.
+///
+/// All walks mark their pages in one bitmap, `reached`. That detects a page that belongs to two buckets, and yields the
+/// size in use.
 pub(super) fn read<R: Read + Seek>(database: &mut Database<R>) -> Result<Facts, DatabaseError> {
     let mut reached = database.reached.clone();
     let meta = database.meta(&mut reached)?;
@@ -290,9 +296,11 @@ pub(super) fn read<R: Read + Seek>(database: &mut Database<R>) -> Result<Facts, 
     }
 
     let keyspace = keyspace(database, reached, &meta, Some(Tracker::new()))?;
+    // Compaction can remove the newest record if it is a deletion, and an empty etcd is at revision 1.
     let revision = keyspace.last.max(meta.compact_revision).max(Revision(1));
     let keys = match keyspace.keys {
         Some(keys) => keys,
+        // One pass could not count the live keys within its memory limit.
         None => latest::count(database, revision)?,
     };
 
@@ -314,6 +322,7 @@ pub(super) fn read<R: Read + Seek>(database: &mut Database<R>) -> Result<Facts, 
         auth_enabled: auth.enabled,
         auth_revision: auth.revision,
         size_bytes: database.bolt.meta().pages * page_bytes,
+        // bbolt's two meta pages belong to no bucket.
         in_use_bytes: (keyspace.reached.count() + 2) * page_bytes,
     })
 }

@@ -27,7 +27,11 @@ pub struct Compared {
     pub last_delta: Revision,
 }
 
-/// Compares the revisions after `after` that both the database and a delta hold. Unusable deltas are skipped.
+/// Checks whether an etcd database file and the deltas in the backup store record the same history.
+///
+/// Compares the revisions after `after` that both hold. Returns the first one that differs, if any, and the highest
+/// revision of any delta. An unusable delta is skipped, but an error that is not specific to a delta, such as an
+/// unreachable store, is returned.
 pub async fn compare(
     store: &Arc<dyn Store>,
     keys: &Keys,
@@ -41,10 +45,13 @@ pub async fn compare(
 
     let mut pending = list_usable(&**store, keys, stream, after).await.map_err(DeltaError::List)?;
     let last_delta = pending.keys().map(|name| name.last).max().unwrap_or(after);
+
+    // Only deltas that overlap the database's uncompacted revisions can be compared.
     pending.retain(|name, _| name.last > history.after && name.follows < history.last);
 
     let read_bytes = AtomicU64::new(0);
     loop {
+        // Download the deltas while a blocking thread compares them. It hands `history` back for the next attempt.
         let deltas = pending.iter().map(|(name, size)| (*name, *size)).collect();
         let (sender, receiver) = mpsc::channel(CONCURRENCY);
         let comparing = in_thread(move || history.compare_all(receiver));
@@ -53,15 +60,18 @@ pub async fn compare(
         let conflict;
         (history, conflict) = compared.map_err(failed)?;
 
+        // Once a conflict is found, a failed download of a later delta does not matter.
         let error = match fetched {
             Err(error) if conflict.is_none() => error,
             _ => return Ok(Compared { conflict, last_delta }),
         };
 
-        let Some(first) = pending.keys().copied().find(|name| error.rules_out(name)) else { return Err(error.into()) };
+        let Some(first_unusable) = pending.keys().copied().find(|name| error.rules_out(name)) else {
+            return Err(error.into());
+        };
         tracing::warn!(reason = %Code::DeltaSkipped, %error, "cannot compare a delta; skipping it");
         // Deltas arrive in order, so the earlier ones have been compared.
-        pending.retain(|name, _| *name > first && !error.rules_out(name));
+        pending.retain(|name, _| *name > first_unusable && !error.rules_out(name));
     }
 }
 

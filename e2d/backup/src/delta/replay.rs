@@ -82,7 +82,12 @@ pub async fn replay(
     replay_into(store, keys, stream, (file.into_std().await, database), wanted, Packs::Use, added_bytes).await
 }
 
-/// Like [`replay`], for an open file. `path` is used only in errors.
+/// Applies a stream's deltas to an open etcd database file, up to revision `wanted`. Returns the resulting revision:
+/// `wanted`, or the database's own if that is higher. `path` is used only in errors, and `added_bytes` counts the
+/// progress.
+///
+/// Several writers may have stored the same revisions. So if a delta is unusable or diverges from the database, the
+/// replay continues with another chain of deltas. It fails with [`ReplayError::Gap`] if none reaches `wanted`.
 pub async fn replay_into(
     store: &Arc<dyn Store>,
     keys: &Keys,
@@ -99,20 +104,21 @@ pub async fn replay_into(
         return Ok(from);
     }
 
-    let mut sizes = list_between(&**store, keys, stream, from, wanted).await.map_err(DeltaError::List)?;
-    let mut is_fully_listed = sizes.keys().all(|name| name.last <= wanted);
+    // Maps each delta to its size. To save requests, the listing stops at the first page that goes beyond `wanted`.
+    let mut candidates = list_between(&**store, keys, stream, from, wanted).await.map_err(DeltaError::List)?;
+    let mut is_fully_listed = candidates.keys().all(|name| name.last <= wanted);
     let mut last_error = None;
-    let mut ruled_out = Vec::new();
+    let mut earlier_errors = Vec::new();
 
     loop {
         let Chain { segments: deltas, reaches } =
-            Chain::find(sizes.keys().copied().collect(), replay.head.revision(), wanted);
+            Chain::find(candidates.keys().copied().collect(), replay.head.revision(), wanted);
         let has_gap = reaches < wanted;
         if has_gap && !is_fully_listed {
             // A delta that closes the gap may end far beyond `wanted`.
-            sizes = list_usable(&**store, keys, stream, from).await.map_err(DeltaError::List)?;
-            sizes.retain(|name, _| {
-                let mut errors = ruled_out.iter().chain(&last_error);
+            candidates = list_usable(&**store, keys, stream, from).await.map_err(DeltaError::List)?;
+            candidates.retain(|name, _| {
+                let mut errors = earlier_errors.iter().chain(&last_error);
                 !errors.any(|error: &DeltaError| error.rules_out(name))
             });
             is_fully_listed = true;
@@ -122,22 +128,24 @@ pub async fn replay_into(
             return Err(ReplayError::Gap { from, reaches, wanted, source: last_error });
         }
 
-        let deltas = deltas.into_iter().map(|name| (name, sizes[&name])).collect();
+        // Download the chain while a blocking thread applies it. The thread hands `replay` back with its progress.
+        let deltas = deltas.into_iter().map(|name| (name, candidates[&name])).collect();
         let (sender, receiver) = mpsc::channel(CONCURRENCY);
-        let adding = in_thread(move || replay.add_all(receiver));
-        let (fetched, added) = tokio::join!(fetch(store, keys, deltas, packs, sender, added_bytes), adding);
-        let diverged;
-        (replay, diverged) = added.map_err(failed)?;
-        let Some(error) = diverged.or(fetched.err()) else { break };
+        let applying = in_thread(move || replay.add_all(receiver));
+        let (fetched, applied) = tokio::join!(fetch(store, keys, deltas, packs, sender, added_bytes), applying);
+        let divergence;
+        (replay, divergence) = applied.map_err(failed)?;
+        let Some(error) = divergence.or(fetched.err()) else { break };
 
-        // Try another chain only if the error rules out a delta.
-        let count_before = sizes.len();
-        sizes.retain(|name, _| !error.rules_out(name));
-        if sizes.len() == count_before {
+        // Drop the deltas that the error shows to be unusable. If there are none, as when the store is unreachable,
+        // another chain would not help.
+        let count_before = candidates.len();
+        candidates.retain(|name, _| !error.rules_out(name));
+        if candidates.len() == count_before {
             return Err(error.into());
         }
         tracing::warn!(reason = %Code::DeltaSkipped, %error, "skipping unusable delta; trying another delta chain");
-        ruled_out.extend(last_error.replace(error));
+        earlier_errors.extend(last_error.replace(error));
     }
 
     in_thread(move || replay.finish()).await.map_err(failed)?;

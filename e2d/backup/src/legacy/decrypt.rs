@@ -51,54 +51,56 @@ impl fmt::Debug for LegacyKey {
     }
 }
 
-/// Decrypts the data after the `ENCRYPTED:` header, passing chunks of plaintext to `then`. They must not be used unless
-/// this returns `Ok`.
+/// Decrypts a backup of the earlier Go implementation of e2d, and passes chunks of plaintext to `write_plaintext`.
+///
+/// `source` starts after the `ENCRYPTED:` header. It holds the plaintext's size, the IV, the AES-256-CTR ciphertext,
+/// and an HMAC tag of the plaintext. The tag is verified last, so the chunks must not be used unless this returns `Ok`.
 pub(super) fn decrypt(
     key: &LegacyKey,
     source: &mut dyn Read,
-    mut then: impl FnMut(&[u8]) -> Result<(), BackupImportError>,
+    mut write_plaintext: impl FnMut(&[u8]) -> Result<(), BackupImportError>,
 ) -> Result<(), BackupImportError> {
-    let library = |_| BackupImportError::Library;
+    let crypto_error = |_| BackupImportError::Library;
     let claimed_bytes = read_size(source)?;
     let mut counter = [0; CIPHER_BLOCK_BYTES];
     source.read_exact(&mut counter).map_err(BackupImportError::Packed)?;
 
-    let cipher = UnboundCipherKey::new(&AES_256, key.0.as_slice()).map_err(library)?;
+    let cipher = UnboundCipherKey::new(&AES_256, key.0.as_slice()).map_err(crypto_error)?;
     let context = DecryptionContext::Iv128(FixedLength::from(counter));
-    let mut cipher = StreamingDecryptingKey::ctr(cipher, context).map_err(library)?;
-    let mut tag = Hmac::new(key);
+    let mut cipher = StreamingDecryptingKey::ctr(cipher, context).map_err(crypto_error)?;
+    let mut hmac = Hmac::new(key);
 
     let mut chunk = vec![0; CHUNK_BYTES];
-    let mut clear = vec![0; CHUNK_BYTES + CIPHER_BLOCK_BYTES];
-    let mut held = 0;
+    let mut output = vec![0; CHUNK_BYTES + CIPHER_BLOCK_BYTES];
+    let mut held_back = 0;
     let mut found_bytes = 0;
     let mut has_bolt_magic = false;
     loop {
         // Hold back the last 32 bytes, which may be the tag.
-        let read = fill(source, &mut chunk[held..]).map_err(BackupImportError::Packed)?;
-        let end = held + read;
-        let body = end.saturating_sub(TAG_BYTES);
+        let read = fill(source, &mut chunk[held_back..]).map_err(BackupImportError::Packed)?;
+        let end = held_back + read;
+        let ciphertext_end = end.saturating_sub(TAG_BYTES);
         if read == 0 {
             break;
         }
 
-        let update = cipher.update(&chunk[..body], &mut clear).map_err(library)?;
+        let update = cipher.update(&chunk[..ciphertext_end], &mut output).map_err(crypto_error)?;
         let plain = update.written();
         let is_first_chunk = found_bytes == 0;
         has_bolt_magic |= is_first_chunk && is_database(plain);
         found_bytes += plain.len() as u64;
-        tag.update(plain);
-        then(plain)?;
+        hmac.update(plain);
+        write_plaintext(plain)?;
 
-        chunk.copy_within(body..end, 0);
-        held = end - body;
+        chunk.copy_within(ciphertext_end..end, 0);
+        held_back = end - ciphertext_end;
     }
 
-    if found_bytes != claimed_bytes || held != TAG_BYTES {
+    if found_bytes != claimed_bytes || held_back != TAG_BYTES {
         return Err(BackupImportError::Size { claimed_bytes, found_bytes });
     }
 
-    match verify_slices_are_equal(&tag.finish(), &chunk[..TAG_BYTES]) {
+    match verify_slices_are_equal(&hmac.finish(), &chunk[..TAG_BYTES]) {
         Ok(()) => Ok(()),
         // The magic number only selects the error message: if it decrypted correctly, the key was right.
         Err(_) if has_bolt_magic => Err(BackupImportError::Changed),

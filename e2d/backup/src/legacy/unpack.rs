@@ -80,7 +80,11 @@ struct Search<'a> {
 }
 
 impl Search<'_> {
-    /// Unpacks one layer. Anything unknown is skipped, because archives also hold certificates and manifests.
+    /// Searches a backup that is being imported for its etcd database, and writes that to `self.database`.
+    ///
+    /// Detects the format of `source` from its first bytes, and recurses into compression and archive layers. `name` is
+    /// the archive entry being read. Anything unknown is skipped, because archives also hold certificates and
+    /// manifests, so `Ok` does not mean that a database was found. A second database is an error.
     fn layer(&mut self, source: &mut dyn Read, name: &str, depth: usize) -> Result<(), BackupImportError> {
         if depth > MAX_DEPTH {
             return Err(BackupImportError::TooDeep(MAX_DEPTH));
@@ -99,9 +103,12 @@ impl Search<'_> {
             Format::Lzw => Box::new(LzwDecoder::new(whole)),
             Format::Tar => return self.tar(&mut whole, depth),
             Format::Zip => return self.zip(&mut whole, depth),
-            Format::Database => return self.claim(name).and_then(|()| copy(&mut whole, self.database, self.scratch)),
-            Format::GoEncrypted => return self.claim(name).and_then(|()| self.decrypt(&mut whole)),
+            Format::Database => {
+                return self.record_database(name).and_then(|()| copy(&mut whole, self.database, self.scratch));
+            }
+            Format::GoEncrypted => return self.record_database(name).and_then(|()| self.decrypt(&mut whole)),
             Format::Encrypted(tool) => {
+                // Another tool encrypted this. Report that only if no other entry holds a database.
                 self.missing = BackupImportError::Encrypted(tool);
                 return Ok(());
             }
@@ -113,7 +120,7 @@ impl Search<'_> {
         io::copy(&mut decoder, &mut io::sink()).map(drop).map_err(BackupImportError::Packed)
     }
 
-    fn claim(&mut self, name: &str) -> Result<(), BackupImportError> {
+    fn record_database(&mut self, name: &str) -> Result<(), BackupImportError> {
         let name: String = name.chars().take(200).collect();
         self.found.replace(name.clone()).map_or(Ok(()), |first| Err(BackupImportError::Ambiguous(first, name)))
     }

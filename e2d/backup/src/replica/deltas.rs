@@ -74,44 +74,59 @@ impl DeltaCopier {
     #[doc(hidden)]
     pub fn forget_listing(&mut self) {}
 
-    /// Copies the deltas that a restore of the latest revision needs, including those that the replica has lost. Returns
-    /// `None` until the replica has a snapshot. After [`ReplicaError::Incomplete`], a new plan repairs the replica.
+    /// Copies to the replica the deltas that a restore of the latest revision needs, including those that it has lost.
+    ///
+    /// Returns the revision that a restore from the replica would now reach, and whether that is as far as one from the
+    /// source. Returns `None` until both stores have a snapshot. After [`ReplicaError::Incomplete`], a new plan repairs
+    /// the replica.
     pub async fn copy_latest(&mut self, plan: &Plan) -> Result<Option<Reach>, ReplicaError> {
         self.check_base(plan).await?;
 
-        let Some(latest) = plan.source_base else { return Ok(None) };
-        let base = plan.replica_base.filter(|base| base.stream == latest.stream);
-        let start = base.unwrap_or(latest).revision;
-        let is_same_stream = self.stream == Some(latest.stream);
-        let after = match self.resume_after {
-            Some(resumed) if is_same_stream => resumed.min(start),
-            _ => start,
+        let Some(source_snapshot) = plan.source_base else { return Ok(None) };
+
+        // A stream is the deltas of one epoch's etcd cluster. They apply only to a snapshot of the same stream.
+        let stream = source_snapshot.stream;
+        let replica_snapshot_in_stream = plan.replica_base.filter(|base| base.stream == stream);
+        let snapshot_revision = replica_snapshot_in_stream.unwrap_or(source_snapshot).revision;
+
+        // If the previous call ended before that snapshot, continue there, so that the replica's history has no gap.
+        let start = match self.resume_after {
+            Some(previous_end) if self.stream == Some(stream) => previous_end.min(snapshot_revision),
+            _ => snapshot_revision,
         };
-        let (intact, _) = self.route.auditor.intact_deltas(latest.stream, after, self.depth).await?;
-        self.set_listing(latest.stream, &intact);
 
-        let after = *self.resume_after.insert(self.copied.reach(after));
-        let names = self.list_source(latest.stream, after).await?;
-        let end = names.last_key_value().map_or(after, |(name, _)| name.last);
-        let mut offered = self.copied.clone();
-        for name in names.keys() {
-            offered.add(name);
+        // Rebuild `self.copied` from the replica's intact deltas. `reach` follows them up to the first gap.
+        let (intact, _) = self.route.auditor.intact_deltas(stream, start, self.depth).await?;
+        self.set_listing(stream, &intact);
+        let copied_up_to = self.copied.reach(start);
+        self.resume_after = Some(copied_up_to);
+
+        let source_deltas = self.list_source(stream, copied_up_to).await?;
+        let end = source_deltas.last_key_value().map_or(copied_up_to, |(name, _)| name.last);
+        let mut in_either_store = self.copied.clone();
+        for name in source_deltas.keys() {
+            in_either_store.add(name);
         }
+        let target_revision = in_either_store.reach(source_snapshot.revision);
 
-        let unusable = self.copy(plan, names).await?;
+        let skipped_delta_error = self.copy(plan, source_deltas).await?;
         self.resume_after = Some(end);
+
         // An unusable delta matters only if it leaves the replica behind the source.
-        if let Some(error) = unusable
-            && self.copied.reach(latest.revision) < offered.reach(latest.revision)
+        if let Some(error) = skipped_delta_error
+            && self.copied.reach(source_snapshot.revision) < target_revision
         {
             return Err(error.into());
         }
 
-        Ok(plan.replica_base.map(|replica| {
-            let revision = base.map_or(replica.revision, |base| self.copied.reach(base.revision));
-            let is_current = base.is_some() && revision >= offered.reach(latest.revision);
-            Reach { epoch: replica.stream.epoch, revision, is_current }
-        }))
+        let Some(replica_snapshot) = plan.replica_base else { return Ok(None) };
+        let epoch = replica_snapshot.stream.epoch;
+        if replica_snapshot.stream != stream {
+            return Ok(Some(Reach { epoch, revision: replica_snapshot.revision, is_current: false }));
+        }
+
+        let revision = self.copied.reach(replica_snapshot.revision);
+        Ok(Some(Reach { epoch, revision, is_current: revision >= target_revision }))
     }
 
     /// Copies the deltas before the latest snapshot, for point-in-time restores. Skips those that are unusable.
@@ -161,35 +176,40 @@ impl DeltaCopier {
         }
     }
 
-    /// Copies those of the deltas that add a revision. Returns the error of the last one that is unusable.
+    /// Copies each of the source's deltas in `candidates`, given with their sizes, that has a revision the replica
+    /// lacks.
+    ///
+    /// An unusable delta is skipped, and `Ok(Some(_))` holds the error of the last such delta. Any other failure, such
+    /// as an unreachable store, ends the copy with `Err`.
     async fn copy(
         &mut self,
         plan: &Plan,
-        mut names: BTreeMap<DeltaName, u64>,
+        mut candidates: BTreeMap<DeltaName, u64>,
     ) -> Result<Option<DeltaError>, ReplicaError> {
         // The auth record is read after the listing and written first, so that no restore serves a protected write
         // without authentication.
         auth::copy(&*self.route.source.store, &*self.route.replica.store, plan.lineage.lineage).await?;
 
-        let mut unusable = None;
+        let mut last_skip_error = None;
         loop {
-            let mut planned = self.copied.clone();
-            let mut wanted = Vec::new();
-            for (name, size_bytes) in &names {
-                if !planned.contains(name) {
-                    planned.add(name);
-                    wanted.push((*name, *size_bytes));
+            let mut covered_revisions = self.copied.clone();
+            let mut to_copy = Vec::new();
+            for (name, size_bytes) in &candidates {
+                if !covered_revisions.contains(name) {
+                    covered_revisions.add(name);
+                    to_copy.push((*name, *size_bytes));
                 }
             }
-            let Some(error) = self.copy_in_order(&wanted).await? else { return Ok(unusable) };
+            let Some(error) = self.copy_in_order(&to_copy).await? else { return Ok(last_skip_error) };
 
-            // Another writer may have stored the same revisions.
-            let count = names.len();
-            names.retain(|name, _| !error.rules_out(name));
-            if names.len() == count {
+            // Drop the deltas that the error shows to be unusable, and select again: another writer may have stored the
+            // same revisions.
+            let count_before = candidates.len();
+            candidates.retain(|name, _| !error.rules_out(name));
+            if candidates.len() == count_before {
                 return Err(error.into());
             }
-            unusable = Some(error);
+            last_skip_error = Some(error);
         }
     }
 
@@ -216,24 +236,26 @@ impl DeltaCopier {
         Ok(end)
     }
 
-    async fn upload(&mut self, Batch { last, delta, .. }: Batch) -> Result<(), ReplicaError> {
+    /// Uploads a batch of consecutive source deltas to the replica as one delta, reads it back to verify it, and
+    /// records it as copied. The writer, which holds the encryption key, is kept for the next batch only on success.
+    async fn upload(&mut self, Batch { last: newest_delta, delta, .. }: Batch) -> Result<(), ReplicaError> {
         let replica = &self.route.replica;
         // A failed or cancelled upload discards the writer: a retry may merge other deltas under the same name, which
         // must not reuse the encryption key. For the same reason, lost deltas are uploaded again by a new writer.
-        let is_reupload = last.last <= self.written;
+        let is_reupload = newest_delta.last <= self.written;
         if is_reupload {
             self.writer = None;
         }
         let writer = if let Some(writer) = self.writer.take() {
             writer
         } else {
-            let writer = Writer::new(replica.store.clone(), &replica.keys, last.stream, nonce()).await?;
+            let writer = Writer::new(replica.store.clone(), &replica.keys, newest_delta.stream, nonce()).await?;
             writer.check_key(&replica.keys).await?;
             writer
         };
 
-        // The writer rounds the time up, which has already happened once.
-        let encoded = writer.pack(delta, last.timestamp() - SignedDuration::from_secs(1)).await?;
+        // Keep the source's timestamp. The writer rounds up to the next second, which the source's has already done.
+        let encoded = writer.pack(delta, newest_delta.timestamp() - SignedDuration::from_secs(1)).await?;
         let name = writer.put(&encoded).await?;
         writer.read_back(&encoded).await?;
 

@@ -1,6 +1,6 @@
 //! Decides which backups a replica lacks. Does no I/O.
 
-use super::ReplicaError;
+use super::{ReplicaError, Route};
 use crate::catalogue::{Contents, DamagedSnapshot, ListedSnapshot};
 use crate::choice::{SelectionCriteria, Trust, choose};
 use crate::delta::{DeltaName, Stream};
@@ -53,48 +53,64 @@ pub struct Plan {
 }
 
 impl Plan {
+    /// Compares the listings of a backup store (`source`) and its replica, and decides which snapshots to copy.
+    ///
+    /// A verified snapshot is copied if the replica has no verified copy of it, and the replica's retention policy
+    /// would keep it. `is_out_of_attempts` says whether copying a snapshot has failed too often to try again. `lineage`
+    /// and `lineage_bytes` are the source's lineage object, decoded and as stored.
     pub(super) fn new(
-        (lineage, lineage_bytes): (Lineage, Vec<u8>),
+        lineage: Lineage,
+        lineage_bytes: Vec<u8>,
         source: &Contents,
         replica: &Contents,
-        (keep, now): (&Rules, Timestamp),
-        encrypts: bool,
-        is_given_up: impl Fn(SnapshotName) -> bool,
+        route: &Route,
+        now: Timestamp,
+        is_out_of_attempts: impl Fn(SnapshotName) -> bool,
     ) -> Self {
+        // Find the snapshot that a restore from each store would start with.
         let criteria = SelectionCriteria::of(&lineage, source, Trust::Verified);
-        let latest = choose(source, &criteria).chosen;
-        let copied = choose(replica, &criteria).chosen;
+        let source_latest = choose(source, &criteria).chosen;
+        let replica_latest = choose(replica, &criteria).chosen;
 
-        // A whole copy that failed verification probably has a corrupt source, so only the latest is tried again.
-        let damaged = |listed: &ListedSnapshot| {
-            let copy = replica.damaged.iter().find(|copy| copy.name == listed.archive.name())?;
-            let is_worth_retrying = (copy.is_incomplete() || Some(listed) == latest) && !is_given_up(copy.name);
-            if is_worth_retrying { None } else { Some(copy) }
-        };
-
-        // Copy nothing that the replica's own retention would delete again.
-        let mut kept = retention_candidates(replica, &lineage);
-        kept.retain(|entry| entry.verified);
-        let present: BTreeSet<SnapshotId> = kept.iter().map(|entry| entry.id).collect();
-        let offered = retention_candidates(source, &lineage).into_iter();
-        kept.extend(offered.filter(|entry| entry.verified && !present.contains(&entry.id)));
-        let expired: BTreeSet<_> = expired_snapshots(&kept, &lineage, now.as_second(), keep).into_iter().collect();
+        // Apply the replica's retention policy as if everything had been copied, to copy nothing that it would delete.
+        let mut kept = verified_snapshots(replica, &lineage);
+        let already_copied: BTreeSet<SnapshotId> = kept.iter().map(|entry| entry.id).collect();
+        let in_source = verified_snapshots(source, &lineage);
+        kept.extend(in_source.into_iter().filter(|entry| !already_copied.contains(&entry.id)));
+        let expired: BTreeSet<_> =
+            expired_snapshots(&kept, &lineage, now.as_second(), &route.keep).into_iter().collect();
         kept.retain(|entry| !expired.contains(&entry.id));
 
-        let wanted = kept.iter().filter(|entry| !present.contains(&entry.id)).filter_map(|entry| source.find(entry.id));
-        let can_copy = |listed: &&ListedSnapshot| {
-            damaged(listed).is_none() && listed.archive.manifest.encryption.is_some() == encrypts
+        // Returns the replica's damaged copy of a snapshot, unless it is worth copying again. A partial copy is. A whole
+        // copy that failed verification probably has a corrupt source, so only the latest snapshot gets another try.
+        let unrepairable_copy = |snapshot: &ListedSnapshot| {
+            let copy = replica.damaged.iter().find(|copy| copy.name == snapshot.archive.name())?;
+            let is_worth_retrying = copy.is_incomplete() || Some(snapshot) == source_latest;
+            if is_worth_retrying && !is_out_of_attempts(copy.name) { None } else { Some(copy) }
         };
-        let mut missing: Vec<ListedSnapshot> = wanted.filter(can_copy).cloned().collect();
-        missing.sort_by_key(|listed| (Some(listed) == latest, listed.archive.name()));
 
-        let own = source.archives.iter().filter(|listed| listed.archive.manifest.lineage == lineage.lineage);
+        let mut missing: Vec<ListedSnapshot> = Vec::new();
+        for entry in kept.iter().filter(|entry| !already_copied.contains(&entry.id)) {
+            let Some(snapshot) = source.find(entry.id) else { continue };
+
+            // Snapshots are copied byte for byte, so a copy cannot add or remove encryption.
+            let is_encrypted = snapshot.archive.manifest.encryption.is_some();
+            if unrepairable_copy(snapshot).is_none() && is_encrypted == route.replica.keys.encrypts() {
+                missing.push(snapshot.clone());
+            }
+        }
+
+        // The copier pops from the end, so it copies the latest snapshot first.
+        missing.sort_by_key(|snapshot| (Some(snapshot) == source_latest, snapshot.archive.name()));
+
+        let of_this_lineage =
+            source.archives.iter().filter(|listed| listed.archive.manifest.lineage == lineage.lineage);
         Self {
-            streams: own.map(ListedSnapshot::stream).collect(),
-            source_base: latest.map(Base::from),
-            replica_base: copied.map(Base::from),
-            has_latest: latest.is_some_and(|latest| present.contains(&latest.archive.id)),
-            damaged: latest.and_then(damaged).cloned(),
+            streams: of_this_lineage.map(ListedSnapshot::stream).collect(),
+            source_base: source_latest.map(Base::from),
+            replica_base: replica_latest.map(Base::from),
+            has_latest: source_latest.is_some_and(|latest| already_copied.contains(&latest.archive.id)),
+            damaged: source_latest.and_then(unrepairable_copy).cloned(),
             lineage,
             lineage_bytes,
             missing,
@@ -142,6 +158,13 @@ impl Plan {
         let entry = DeltaEntry { epoch: stream.epoch, follows, last, written_at };
         !is_delta_expired(&entry, &self.kept, &self.lineage, self.now.as_second(), keep)
     }
+}
+
+/// Returns a store's verified snapshots of this lineage, in the form that the retention policy takes.
+fn verified_snapshots(contents: &Contents, lineage: &Lineage) -> Vec<SnapshotEntry> {
+    let mut entries = retention_candidates(contents, lineage);
+    entries.retain(|entry| entry.verified);
+    entries
 }
 
 /// Returns why a store's latest snapshot cannot be opened, usually for lack of its master key.

@@ -31,25 +31,35 @@ pub(super) async fn copy(route: &Route, snapshot: &StoredSnapshot, node: NodeId)
     tokio::time::timeout(timeout, work).await.unwrap_or(Err(ReplicaError::Timeout(snapshot.name())))
 }
 
+/// Copies a snapshot's objects from the source store to the replica. The manifest goes last, because it marks the
+/// snapshot as complete.
+///
+/// A data object that the replica already has is kept, unless it has the wrong size or failed verification. Fails with
+/// [`ReplicaError::Deleted`] if the source no longer has the snapshot.
 async fn copy_objects(Route { source, replica, .. }: &Route, snapshot: &StoredSnapshot) -> Result<(), ReplicaError> {
     let name = snapshot.name();
     let is_encrypted = snapshot.manifest.encryption.is_some();
     let manifest = source.store.get(&name.key(Part::Manifest), MAX_MANIFEST_BYTES).await?;
     let manifest = manifest.ok_or(ReplicaError::Deleted(name))?;
 
+    // Copy the record of etcd's authentication state first, so that no restore serves protected data without it.
     auth::copy(&*source.store, &*replica.store, snapshot.manifest.lineage).await?;
     if is_encrypted {
+        // The data stays encrypted as it is. Only its key is wrapped again, with the replica's master key.
         replica.keys.import_data_key(&*replica.store, (&*source.store, &source.keys), &name.into()).await?;
     }
 
-    let data = data_key(snapshot);
-    let stored_bytes = stored_size(&*replica.store, &data).await?;
+    let data_object = data_object_key(snapshot);
+    let replica_bytes = stored_size(&*replica.store, &data_object).await?;
     let has_failed_check = matches!(stored_outcome(&*replica.store, name).await?, Some(Outcome::Damaged { .. }));
-    let is_intact = stored_bytes == Some(snapshot.manifest.stored.size_bytes) && !has_failed_check;
+    let is_intact = replica_bytes == Some(snapshot.manifest.stored.size_bytes) && !has_failed_check;
     if !is_intact {
-        let mut download = source.store.get_stream(&data, Span::ALL).await?.ok_or(ReplicaError::Deleted(name))?;
-        if stored_bytes.is_some() {
-            replica.store.delete(&data).await.map_err(|error| match error {
+        let mut download =
+            source.store.get_stream(&data_object, Span::ALL).await?.ok_or(ReplicaError::Deleted(name))?;
+
+        // `put_stream` never overwrites, so the damaged copy must be deleted first.
+        if replica_bytes.is_some() {
+            replica.store.delete(&data_object).await.map_err(|error| match error {
                 StoreError::Denied { .. } => {
                     ReplicaError::Damaged(name, format!("cannot replace it: {}", chain(&error)))
                 }
@@ -57,7 +67,7 @@ async fn copy_objects(Route { source, replica, .. }: &Route, snapshot: &StoredSn
             })?;
         }
 
-        match replica.store.put_stream(&data, &mut *download.body).await {
+        match replica.store.put_stream(&data_object, &mut *download.body).await {
             // After a conflict, another node has copied the same object.
             Ok(_) | Err(StoreError::Conflict { .. }) => {}
             Err(error) => return Err(error.into()),
@@ -78,7 +88,7 @@ pub(super) async fn check_present(route: &Route, Base { id, name, .. }: Base) ->
     let snapshot = manifest.and_then(|object| Manifest::decode(&object.bytes).ok());
     let Some(snapshot) = snapshot.filter(|snapshot| snapshot.id == id) else { return lost("manifest") };
 
-    if stored_size(store, &data_key(&snapshot)).await? != Some(snapshot.manifest.stored.size_bytes) {
+    if stored_size(store, &data_object_key(&snapshot)).await? != Some(snapshot.manifest.stored.size_bytes) {
         return lost("data");
     }
     if !matches!(stored_outcome(store, name).await?, Some(Outcome::Sound(_))) {
@@ -93,7 +103,7 @@ pub(super) async fn check_present(route: &Route, Base { id, name, .. }: Base) ->
     }
 }
 
-fn data_key(snapshot: &StoredSnapshot) -> Key {
+fn data_object_key(snapshot: &StoredSnapshot) -> Key {
     snapshot.name().key(if snapshot.manifest.encryption.is_some() { Part::EncryptedData } else { Part::Data })
 }
 

@@ -14,10 +14,12 @@ pub(super) struct Cursor {
 }
 
 impl Cursor {
-    /// Returns the expired deltas past the cursor, and advances it up to the first delta that stays.
+    /// Lists a stream's deltas from this cursor on, and returns the expired ones. Advances the cursor up to the first
+    /// delta that is kept, and sets `is_empty` if none is.
     ///
-    /// The scan stops at a page written entirely within `recent`, because later deltas are newer still. Deltas
-    /// dated in the future don't stop it, so a wrong clock cannot block pruning for longer than that window.
+    /// `recent` is the period, in Unix seconds, in which all deltas are kept. The scan stops at a page written entirely
+    /// within it, because later deltas are newer still. Deltas dated in the future don't stop it, so a wrong clock
+    /// cannot block pruning for longer than that period.
     pub(super) async fn scan(
         &mut self,
         store: &dyn Store,
@@ -36,6 +38,7 @@ impl Cursor {
             for name in page.entries.iter().filter_map(|entry| DeltaName::parse(&entry.key)) {
                 if is_expired(&name) {
                     expired.push(name);
+                    // The cursor must not pass a kept delta, which a later scan has to see again.
                     if self.is_empty {
                         self.after = Some(name.key());
                     }

@@ -304,14 +304,14 @@ impl Check {
     }
 }
 
-/// Updates a snapshot's `.check` object by compare-and-swap, and returns the stored value.
+/// Updates a snapshot's verification result, its `.check` object, by compare-and-swap, and returns the stored value.
 ///
-/// `next` receives the current value, unless that belongs to another snapshot, and returns `None` to skip the write. Of
-/// two concurrent checks, the later write wins.
+/// `update` receives the current value, unless that is missing, invalid or another snapshot's. If it returns `None`,
+/// nothing is written and the result is `None`. Of two concurrent checks, the later write wins.
 async fn update_check(
     store: &dyn Store,
     snapshot: &StoredSnapshot,
-    next: impl Fn(Option<Check>) -> Option<Check>,
+    update: impl Fn(Option<Check>) -> Option<Check>,
 ) -> Result<Option<Check>, CheckError> {
     let name = snapshot.name();
     let key = name.key(Part::Check);
@@ -319,20 +319,21 @@ async fn update_check(
 
     let mut attempts = 0;
     loop {
-        let found = store.get(&key, MAX_CHECK_BYTES).await.map_err(failed)?;
-        let stored = found.as_ref().and_then(|found| Check::decode(&found.bytes));
+        let object = store.get(&key, MAX_CHECK_BYTES).await.map_err(failed)?;
+        let stored = object.as_ref().and_then(|object| Check::decode(&object.bytes));
         let current = stored.filter(|stored| stored.archive == snapshot.id);
-        let Some(check) = next(current) else { return Ok(None) };
+        let Some(check) = update(current) else { return Ok(None) };
 
         let bytes = check.encode();
-        let condition = match found {
-            Some(found) if found.bytes == bytes => return Ok(Some(check)),
-            Some(found) => Condition::Matches(found.version),
+        let condition = match object {
+            Some(object) if object.bytes == bytes => return Ok(Some(check)),
+            Some(object) => Condition::Matches(object.version),
             None => Condition::Absent,
         };
 
         match store.put(&key, &bytes, condition).await {
             Ok(_) => return Ok(Some(check)),
+            // Another writer came first, or it is unknown whether the write took effect.
             Err(error) if error.disposition() == Disposition::LookAgain && attempts < RETRIES => attempts += 1,
             Err(error) => return Err(failed(error)),
         }

@@ -72,7 +72,10 @@ pub(super) enum Checksums {
     StoredOnly,
 }
 
-/// Like [`decode`], with a choice of checksums.
+/// Decrypts a snapshot's `stored` data if it is encrypted, and decompresses it into `plain`, the etcd database.
+///
+/// Both sizes and the SHA-256 of the stored data must match the manifest. `checksums` says whether the database is
+/// hashed too. The output must not be used unless this returns `Ok`.
 pub(super) fn decode_with(
     stored: impl Read,
     manifest: &Manifest,
@@ -95,12 +98,15 @@ pub(super) fn decode_with(
         None => decompress(&mut source, manifest.plain, checksums, plain),
         Some(key) => decompress(&mut Decryptor::new(key, &mut source), manifest.plain, checksums, plain),
     };
+
+    // A failure to write the output says nothing about the snapshot, so there is no need to read the rest.
     let has_write_failed = matches!(decoded, Err(DecodeError::Plain(_)));
     if has_write_failed {
         return decoded;
     }
 
-    // Report a problem with the stored data first, since it would explain any error in the database.
+    // Read the rest to complete the hash, even if decoding failed. A read error or a mismatch in the stored data is
+    // reported first, since it would explain that failure.
     let drained = io::copy(&mut source, &mut io::sink());
     if let Some(failure) = source.failure {
         return Err(DecodeError::Stored(failure));
@@ -119,6 +125,10 @@ pub(super) fn decode_with(
     decoded
 }
 
+/// Decompresses `source`, which must be exactly one zstd frame, into `plain`. The output must have the `expected` size
+/// and, with [`Checksums::Both`], the expected SHA-256.
+///
+/// The window and the output are limited, so that a corrupt snapshot cannot exhaust memory or fill the disk.
 fn decompress(
     source: &mut impl Read,
     expected: Extent,
@@ -146,6 +156,7 @@ fn decompress(
 
         let written = match checksums {
             Checksums::Both => plain.write_all(&chunk[..read]),
+            // Bypass the hasher.
             Checksums::StoredOnly => plain.inner_mut().write_all(&chunk[..read]),
         };
         written.map_err(DecodeError::Plain)?;

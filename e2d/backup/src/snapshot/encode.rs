@@ -63,9 +63,11 @@ pub enum EncodeError {
     Compression(&'static str),
 }
 
-/// Compresses a snapshot into `sink`, and encrypts it if there is a key. Returns the sizes, checksums and sink.
+/// Compresses an etcd database into `sink`, and encrypts it if there is a key. Returns the size and SHA-256 of both the
+/// database and the output, and the sink.
 ///
-/// The output must not be used unless this returns `Ok`.
+/// `form` says whether `source` ends in etcd's SHA-256 trailer, which is verified but not stored. The output must not
+/// be used unless this returns `Ok`.
 pub fn encode<W: Write>(
     source: &mut impl Read,
     form: SnapshotForm,
@@ -74,40 +76,45 @@ pub fn encode<W: Write>(
     sink: W,
 ) -> Result<(Encoded, W), EncodeError> {
     compression.validate().map_err(EncodeError::Compression)?;
+
+    // What is written to `plain` is hashed, compressed, encrypted, and hashed again.
     let stored = MaybeEncrypted::new(key, Hashed::new(sink)).map_err(EncodeError::Sink)?;
     let mut plain = Hashed::new(compressor(compression, stored).map_err(EncodeError::Sink)?);
 
     let mut chunk = vec![0; CHUNK_BYTES];
-    let mut held = 0;
+    let mut held_back = 0;
     loop {
         // Hold back the last 32 bytes, which may be the trailer.
-        let read = fill(source, &mut chunk[held..]).map_err(EncodeError::Source)?;
+        let read = fill(source, &mut chunk[held_back..]).map_err(EncodeError::Source)?;
         let is_first_chunk = plain.size_bytes() == 0;
         if is_first_chunk && !is_database(&chunk) {
             return Err(EncodeError::NotADatabase);
         }
 
-        let end = held + read;
+        let end = held_back + read;
         if read == 0 || end <= DIGEST_BYTES {
-            held = end;
+            held_back = end;
             break;
         }
 
         plain.write_all(&chunk[..end - DIGEST_BYTES]).map_err(EncodeError::Sink)?;
         chunk.copy_within(end - DIGEST_BYTES..end, 0);
-        held = DIGEST_BYTES;
+        held_back = DIGEST_BYTES;
     }
 
-    let size_bytes = plain.size_bytes() + held as u64;
+    let size_bytes = plain.size_bytes() + held_back as u64;
     if form == SnapshotForm::Bare {
-        plain.write_all(&chunk[..held]).map_err(EncodeError::Sink)?;
+        // There is no trailer, so the last bytes are part of the database.
+        plain.write_all(&chunk[..held_back]).map_err(EncodeError::Sink)?;
     }
+
+    // A database consists of whole pages.
     if plain.size_bytes() == 0 || !plain.size_bytes().is_multiple_of(PAGE_MULTIPLE) {
         return Err(EncodeError::Size { size_bytes, form });
     }
 
     let (extent, compressor) = plain.finish();
-    let trailer: Option<[u8; DIGEST_BYTES]> = chunk[..held].try_into().ok();
+    let trailer: Option<[u8; DIGEST_BYTES]> = chunk[..held_back].try_into().ok();
     match (form, trailer.map(Digest)) {
         (SnapshotForm::WithDigest, Some(expected)) if expected != extent.sha256 => {
             return Err(EncodeError::Digest { expected, found: extent.sha256 });

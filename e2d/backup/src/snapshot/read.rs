@@ -189,6 +189,11 @@ pub(crate) async fn fetch_to_temp<T: Send + 'static>(
     fetch_to_temp_with(store, keys, snapshot, dir, (Checksums::Both, true), read_bytes, then).await
 }
 
+/// Downloads a snapshot while a blocking thread decodes and verifies it into a temporary file in `dir`. Calls `then`
+/// with the file on that thread, and returns its result. `read_bytes` counts the progress.
+///
+/// Set `protects_etcd` if etcd may be running on this host: the thread then has a low priority, and leaves a reserve of
+/// disk space free.
 pub(super) async fn fetch_to_temp_with<T: Send + 'static>(
     store: &dyn Store,
     keys: &Keys,
@@ -200,17 +205,17 @@ pub(super) async fn fetch_to_temp_with<T: Send + 'static>(
 ) -> Result<T, FetchError> {
     let key = keys.load_snapshot_key(store, snapshot).await.map_err(FetchError::Key)?;
 
-    let (feed, stored) = pipe::into_thread();
+    let (pipe_writer, pipe_reader) = pipe::into_thread();
     let manifest = snapshot.manifest.clone();
     let dir = dir.to_owned();
-    let unpack = move || unpack(stored, &manifest, key.as_ref(), (checksums, protects_etcd), &dir).map(then);
+    let unpack = move || unpack(pipe_reader, &manifest, key.as_ref(), (checksums, protects_etcd), &dir).map(then);
     let mut thread =
         tokio::task::spawn_blocking(move || if protects_etcd { at_low_priority(unpack) } else { unpack() });
 
     let downloaded = tokio::select! {
         // If the disk is full, fail without waiting for the rest of the download.
         unpacked = &mut thread => return flatten_join(snapshot, unpacked),
-        downloaded = download(store, snapshot, feed, read_bytes) => downloaded,
+        downloaded = download(store, snapshot, pipe_writer, read_bytes) => downloaded,
     };
     let unpacked = flatten_join(snapshot, thread.await);
 
@@ -230,6 +235,11 @@ fn flatten_join<T>(
     unpacked.unwrap_or_else(join_failed)
 }
 
+/// Decrypts, decompresses and verifies a snapshot's `stored` data into a temporary file in `dir`. Returns the file,
+/// positioned at its end.
+///
+/// Fails before writing if the database would not fit. With `protects_etcd`, a reserve of disk space must also stay
+/// free throughout, for an etcd on the same disk.
 fn unpack(
     stored: impl io::Read,
     manifest: &Manifest,
@@ -248,8 +258,8 @@ fn unpack(
         return Err(FetchError::NoSpace { path: dir.to_owned(), needed_bytes, available_bytes });
     }
 
-    // A small copy for verification is deleted before it reaches the disk. The kernel would write a large one in
-    // bursts that delay etcd's fsyncs.
+    // A small copy for verification is deleted before it reaches the disk. The kernel would write a large one in bursts
+    // that delay etcd's fsyncs, so the writer tracks the `unflushed` byte range and flushes it in small steps.
     let stays_in_cache = protects_etcd && page_cache::can_hold(manifest.plain.size_bytes);
     let unflushed = if stays_in_cache { None } else { Some(0..0) };
     let file = ReserveWriter { file: temp_file.file(), reserved_bytes, unflushed };
@@ -310,8 +320,10 @@ fn classify_decode_error(manifest: &Manifest, dir: &Utf8Path, available_bytes: u
     }
 }
 
-/// Streams the data object into `feed`, resuming after interruptions. Returns `Ok` if the reading thread has stopped,
-/// because that thread reports its own error.
+/// Streams a snapshot's data object into `feed`, the pipe to the thread that decodes it.
+///
+/// An interrupted download resumes at the offset in `read_bytes`, until `MAX_STALLED_ATTEMPTS` attempts in a row make
+/// no progress. Also returns `Ok` if the thread has stopped reading, because that thread reports its own error.
 async fn download(
     store: &dyn Store,
     snapshot: &StoredSnapshot,
@@ -325,8 +337,8 @@ async fn download(
     read_bytes.store(0, Ordering::Relaxed);
 
     loop {
-        let before = read_bytes.load(Ordering::Relaxed);
-        let broken = match download_from(store, &key, read_bytes, &mut feed).await {
+        let start_offset = read_bytes.load(Ordering::Relaxed);
+        let interruption = match download_from(store, &key, read_bytes, &mut feed).await {
             Ok(Some(DownloadEnd::Complete)) => {
                 let _ = feed.finish().await;
                 return Ok(());
@@ -336,20 +348,20 @@ async fn download(
             Err(DownloadError::Store(source)) if source.disposition() != Disposition::Retry => {
                 return Err(FetchError::Store { archive: name, source });
             }
-            Err(failed) => failed,
+            Err(retryable) => retryable,
         };
 
         let read_bytes = read_bytes.load(Ordering::Relaxed);
-        let made_progress = read_bytes > before;
+        let made_progress = read_bytes > start_offset;
         stalled_attempts = if made_progress { 0 } else { stalled_attempts + 1 };
         if stalled_attempts == MAX_STALLED_ATTEMPTS {
-            return Err(match broken {
+            return Err(match interruption {
                 DownloadError::Store(source) => FetchError::Store { archive: name, source },
                 DownloadError::Broken(source) => FetchError::Broken { archive: name, read_bytes, source },
             });
         }
 
-        tracing::debug!(archive = %name, read_bytes, error = ?broken, "resuming interrupted snapshot download");
+        tracing::debug!(archive = %name, read_bytes, error = ?interruption, "resuming interrupted snapshot download");
         tokio::time::sleep(Duration::from_secs(stalled_attempts.into())).await;
     }
 }

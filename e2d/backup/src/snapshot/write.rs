@@ -89,6 +89,7 @@ pub async fn write(
     let mut manifest = metadata.manifest(Encoded { plain: placeholder, stored: placeholder }, compression);
     manifest.validate().map_err(WriteError::Statement)?;
 
+    // With encryption on, each snapshot gets its own data key, which is stored next to it. Otherwise this is `None`.
     let key = keys.create_data_key(store, manifest.name().into()).await.map_err(WriteError::Key)?;
     manifest.encryption = key.as_ref().map(|key| Encryption::new(key.id()));
     let key = key.map(|key| key.bind_to(&manifest));
@@ -101,6 +102,8 @@ pub async fn write(
     }
     let encoded = uploaded?;
 
+    // Replace the placeholders. The snapshot is complete once its manifest is stored, and the manifest's hash is its
+    // ID.
     manifest.plain = encoded.plain;
     manifest.stored = encoded.stored;
     let bytes = manifest.encode();
@@ -155,6 +158,9 @@ impl SnapshotMetadata {
 }
 
 /// Uploads the data object: snapshot stream → pipe → compression thread → pipe → store.
+///
+/// Returns the size and SHA-256 of the database and of the stored object. The stages run concurrently, and one that
+/// fails breaks the others' pipes, so this returns the error of the stage that caused the failure.
 async fn upload(
     store: &dyn Store,
     key: &Key,
@@ -163,12 +169,13 @@ async fn upload(
     encryption: Option<DataKey>,
     snapshot: &mut (dyn AsyncRead + Send + Unpin),
 ) -> Result<Encoded, WriteError> {
-    let (feed, mut plain) = pipe::into_thread();
-    let (packed, mut stream) = pipe::out_of_thread();
+    let (to_encoder, mut encoder_input) = pipe::into_thread();
+    let (encoder_output, mut from_encoder) = pipe::out_of_thread();
     let encode = move || {
-        let (encoded, packed) = encode(&mut plain, form, compression, encryption.as_ref(), packed)?;
+        let (encoded, encoder_output) =
+            encode(&mut encoder_input, form, compression, encryption.as_ref(), encoder_output)?;
         // Signal EOF to the store only after encoding has succeeded.
-        packed.finish().map_err(EncodeError::Sink)?;
+        encoder_output.finish().map_err(EncodeError::Sink)?;
         Ok(encoded)
     };
     let mut thread = tokio::task::spawn_blocking(|| at_low_priority(encode));
@@ -177,16 +184,17 @@ async fn upload(
         let pumped = tokio::select! {
             // If the thread fails, return without waiting for a stalled snapshot stream.
             encoded = &mut thread => return flatten_join(encoded),
-            pumped = feed.pump(snapshot) => pumped,
+            pumped = to_encoder.pump(snapshot) => pumped,
         };
         let encoded = flatten_join(thread.await);
         match pumped {
             Err(PumpError::Source(error)) => Err(EncodeError::Source(error)),
+            // If the thread closed the pipe, its result says why.
             Ok(()) | Err(PumpError::Reader) => encoded,
         }
     });
 
-    let mut storing = store.put_stream(key, &mut stream);
+    let mut storing = store.put_stream(key, &mut from_encoder);
     let (encoded, stored) = tokio::select! {
         stored = &mut storing => match stored {
             // The store saw EOF or a broken pipe. Either way, the thread has finished.

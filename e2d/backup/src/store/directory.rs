@@ -120,16 +120,22 @@ impl Store for DirectoryStore {
         Some(Arc::new(all))
     }
 
+    /// Creates an object from a stream, and returns its size. Fails with a conflict if the object exists.
+    ///
+    /// The stream is piped to a blocking thread, which writes a staging file and renames it into place.
     fn put_stream<'a>(
         &'a self,
         key: &'a Key,
         source: &'a mut (dyn AsyncRead + Send + Unpin),
     ) -> BoxFuture<'a, Result<u64, StoreError>> {
         let (writer, mut reader) = pipe::into_thread();
-        let wanted = key.clone();
+        let owned_key = key.clone();
         let mut written = Box::pin(self.blocking(key.as_str(), DirectoryError::Ambiguous, move |location| {
+            // Free the space of staging files that crashed writers left behind.
             staging::sweep(location)?;
-            staging::create(location, &wanted, &mut reader, true)
+
+            let keeps_disk_reserve = true;
+            staging::create(location, &owned_key, &mut reader, keeps_disk_reserve)
         }));
 
         Box::pin(async move {
@@ -139,6 +145,7 @@ impl Store for DirectoryStore {
                 pumped = writer.pump(source) => pumped,
             };
 
+            // A failed source also fails the write, so its error takes precedence.
             let written = written.await;
             match pumped {
                 Err(PumpError::Source(source)) => {

@@ -18,21 +18,24 @@ impl<F: Read + Write + Seek> Extension<F> {
         Ok(created)
     }
 
-    /// Replaces all buckets with those of `source`, except for `log`. That bucket keeps its records, and gains those of
-    /// `source` that follow them and are not before the key `from`.
+    /// Replaces this bbolt database's buckets with those of `source`, except that `appended_bucket` is extended
+    /// instead.
+    ///
+    /// That bucket keeps its records, and gains those of `source` whose keys are after its last key and at or after
+    /// `min_key`. Fails on a nested bucket, which etcd does not use.
     pub(crate) fn import<R: Read + Seek>(
         &mut self,
         source: &mut Bolt<R>,
-        log: &[u8],
-        from: &[u8],
+        appended_bucket: &[u8],
+        min_key: &[u8],
     ) -> Result<(), BoltError> {
-        self.buckets.retain(|name, _| name == log);
+        self.buckets.retain(|name, _| name == appended_bucket);
 
         let mut reached = ReachedPages::new(source.meta());
         let mut value = Vec::new();
         for (name, header) in source.bucket_values(&mut reached)? {
-            let first = if name == log { from } else { &[] };
-            let mut cursor = Cursor::seek(source, Bucket::parse(&header)?, &mut reached, first)?;
+            let start_key = if name == appended_bucket { min_key } else { &[] };
+            let mut cursor = Cursor::seek(source, Bucket::parse(&header)?, &mut reached, start_key)?;
             let mut tail = self.begin_append(&name)?;
 
             while cursor.advance(source, &mut reached)? {
@@ -49,7 +52,8 @@ impl<F: Read + Write + Seek> Extension<F> {
             if self.buckets.contains_key(&name) {
                 self.attach(&name, tail)?;
             } else {
-                // `attach` would omit an empty bucket. `Bucket::parse` has checked the header's length.
+                // Create the bucket here, because `attach` would omit an empty one. Its header is the new root page ID
+                // followed by the source's sequence number. `Bucket::parse` has checked the header's length.
                 let root = self.close(&mut tail)?;
                 self.buckets.insert(name, [&root.to_le_bytes()[..], &header[8..16]].concat());
             }

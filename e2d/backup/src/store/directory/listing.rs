@@ -75,14 +75,18 @@ impl Walk<'_> {
         Ok(())
     }
 
-    /// Returns the first names after `done`, and whether they are all that remain. Directory names get a trailing
-    /// slash, so that they sort like keys.
+    /// Reads one directory for a paged listing. Returns its lowest names, at most as many as the page still needs, and
+    /// `true` if none was left out for lack of room.
+    ///
+    /// `path` is the directory's key prefix. A name must start with `name_prefix`, sort after `last_visited`, and be
+    /// able to yield a key after the listing's cursor, `self.after`. Directory names get a trailing slash, so that they
+    /// sort like keys.
     fn names(
         &self,
         dir: &OwnedFd,
         path: &str,
-        start: &str,
-        done: Option<&str>,
+        name_prefix: &str,
+        last_visited: Option<&str>,
     ) -> Result<(BTreeMap<String, Kind>, bool), DirectoryError> {
         let mut names = BTreeMap::<String, Kind>::new();
         let mut is_complete = true;
@@ -93,9 +97,13 @@ impl Walk<'_> {
             let Ok(name) = entry.file_name().to_str() else { continue };
 
             // Each page rereads the directory, which can hold a day of deltas, so reject most names cheaply.
-            let is_before = entry.file_type() == FileType::RegularFile && name <= after_name;
-            let is_beyond = !is_complete && names.last_key_value().is_some_and(|(last, _)| name > last.as_str());
-            if is_before || is_beyond || !name.starts_with(start) || Key::new(format!("{path}{name}")).is_err() {
+            let is_before_cursor = entry.file_type() == FileType::RegularFile && name <= after_name;
+            let is_beyond_page = !is_complete && names.last_key_value().is_some_and(|(last, _)| name > last.as_str());
+            if is_before_cursor
+                || is_beyond_page
+                || !name.starts_with(name_prefix)
+                || Key::new(format!("{path}{name}")).is_err()
+            {
                 continue;
             }
             if path.is_empty() && name == LOST_AND_FOUND {
@@ -107,11 +115,12 @@ impl Walk<'_> {
             let key = format!("{path}{name}");
             let follows_cursor = key.as_str() > self.after;
             let contains_cursor = kind == Kind::Directory && self.after.starts_with(&key);
-            let is_pending = done.is_none_or(|done| name.as_str() > done);
+            let is_pending = last_visited.is_none_or(|last_visited| name.as_str() > last_visited);
             if (follows_cursor || contains_cursor) && is_pending {
                 names.insert(name, kind);
             }
 
+            // Entries arrive unsorted, so drop the highest name to bound memory.
             if names.len() > self.remaining() {
                 names.pop_last();
                 is_complete = false;

@@ -60,6 +60,7 @@ impl DirectoryError {
         }
     }
 
+    /// Converts a file system failure into the error that all backup stores share. `object` is the URL for its message.
     pub(super) fn for_object(self, object: String) -> StoreError {
         match self {
             Self::Conflict => StoreError::Conflict { object },
