@@ -169,18 +169,24 @@ pub fn spawn_behind(program: &Program, launch: &Launch, gate: PortGate) -> Resul
     Ok(Child { port_gate: Mutex::new(Some(gate)), ..child })
 }
 
+/// Starts etcd with `args` as a process that can outlive e2d, and returns a handle that monitors it. Does not wait
+/// until etcd serves.
+///
+/// The process is recorded in a state file, from which a restarted e2d adopts it. `port_gate` holds the sockets that
+/// keep clients from reaching etcd's client ports, if those are to stay closed for now.
 fn spawn_with(
     program: &Program,
     launch: &Launch,
     args: &[String],
-    gate: Option<&PortGate>,
+    port_gate: Option<&PortGate>,
 ) -> Result<Child, SpawnError> {
     let data_dir = &launch.data_dir;
-    let home = datadir::state_dir(data_dir);
-    let prepare = |source| SpawnError::Prepare { home: home.clone(), source };
-    datadir::create(data_dir).map_err(prepare)?;
-    durable::private_dir(&home).map_err(prepare)?;
+    let state_dir = datadir::state_dir(data_dir);
+    let prepare_failed = |source| SpawnError::Prepare { home: state_dir.clone(), source };
+    datadir::create(data_dir).map_err(prepare_failed)?;
+    durable::private_dir(&state_dir).map_err(prepare_failed)?;
 
+    // A second etcd on the same data would block forever on the database lock.
     let check_failed = |source| SpawnError::Unseen { data_dir: data_dir.clone(), source };
     if let Some(user) = user_of(data_dir).map_err(check_failed)? {
         return Err(SpawnError::InUse { data_dir: data_dir.clone(), user });
@@ -188,40 +194,53 @@ fn spawn_with(
 
     // A killed etcd leaves its socket files behind, and etcd 3.4 treats them as in use.
     for name in [socket::CLIENT, socket::CLIENT_TLS, socket::METRICS] {
-        durable::remove(&home.join(name)).map_err(prepare)?;
+        durable::remove(&state_dir.join(name)).map_err(prepare_failed)?;
     }
 
-    // Save the state file first, so that the next e2d finds etcd even if this one dies right after the spawn.
+    // Save the state file first, so that the next e2d finds etcd even if this one dies right after the spawn. There is
+    // no PID (`identity`) yet. Until there is, the random run ID in etcd's environment identifies the process.
     let record = ProcessRecord {
-        run: RunId::random().map_err(prepare)?,
+        run: RunId::random().map_err(prepare_failed)?,
         identity: None,
         args: process::digest(args),
         program: program.path.clone(),
         version: program.version,
         gate: launch.gate,
     };
-    let log = log::open(&home, record.run).map_err(prepare)?;
-    record.save(&home).map_err(prepare)?;
+    let log = log::open(&state_dir, record.run).map_err(prepare_failed)?;
+    record.save(&state_dir).map_err(prepare_failed)?;
 
-    let stderr = log.try_clone().map_err(prepare)?;
+    // With its own process group, and a log file instead of a pipe, etcd is unaffected when e2d is interrupted or
+    // exits.
+    let stderr = log.try_clone().map_err(prepare_failed)?;
     let mut command = Command::new(&program.path);
-    command.args(args).current_dir(&home).process_group(0);
+    command.args(args).current_dir(&state_dir).process_group(0);
     command.stdin(Stdio::null()).stdout(log).stderr(stderr);
+
+    // Pass on only a few variables: others may conflict with etcd's flags or hold secrets.
     command.env_clear().env(RUN_VARIABLE, record.run.to_string());
-    command.envs(INHERITED_VARIABLES.iter().filter_map(|name| std::env::var_os(name).map(|value| (*name, value))));
-    if let Some(gate) = gate {
+    for name in INHERITED_VARIABLES {
+        if let Some(value) = std::env::var_os(name) {
+            command.env(name, value);
+        }
+    }
+
+    // etcd inherits the gate's sockets, so that the ports stay closed even if e2d dies.
+    if let Some(gate) = port_gate {
         gate.pass_to(&mut command);
     }
 
     // If the start fails, remove the state file so that it does not describe a nonexistent process.
-    let remove_record = || ProcessRecord::remove(&home);
-    let mut started = command.spawn().map_err(|source| {
+    let remove_record = || ProcessRecord::remove(&state_dir);
+    let mut etcd = command.spawn().map_err(|source| {
         let _ = remove_record();
         SpawnError::Start { program: program.path.clone(), source }
     })?;
 
-    Child::from_spawned(&started, record, &home).map_err(|source| {
-        let _ = started.kill().and_then(|()| started.wait()).and_then(|_| remove_record());
+    // Add the PID to the state file and start monitoring. If etcd cannot be monitored, kill it rather than leave it
+    // unsupervised.
+    Child::from_spawned(&etcd, record, &state_dir).map_err(|source| {
+        let _ = etcd.kill().and_then(|()| etcd.wait()).and_then(|_| remove_record());
         SpawnError::Watch { program: program.path.clone(), source }
     })
 }
@@ -232,31 +251,32 @@ fn spawn_with(
 /// run ID in the process's environment is matched instead. An exit is reported only once, because this removes the
 /// state file. Requires a tokio runtime.
 pub fn find(data_dir: &Utf8Path) -> Result<Found, FindError> {
-    let home = datadir::state_dir(data_dir);
-    let record_error = |source| FindError::Record { home: home.clone(), source };
-    let Some(mut record) = ProcessRecord::load(&home).map_err(record_error)? else {
+    let state_dir = datadir::state_dir(data_dir);
+    let record_error = |source| FindError::Record { home: state_dir.clone(), source };
+    let Some(mut record) = ProcessRecord::load(&state_dir).map_err(record_error)? else {
         return Ok(Found::Nothing);
     };
 
-    let mut status = None;
+    let mut exit_status = None;
     if let Some((identity, pidfd)) = process_of(&record).map_err(record_error)? {
         if record.identity.is_none() {
-            record.save_identity(identity, &home);
+            record.save_identity(identity, &state_dir);
         }
 
         if !process::has_exited(&pidfd) {
             let pid = identity.pid();
             tracing::info!(pid, gate = ?record.gate, version = %record.version, "found running etcd process");
-            let watched = Child::watch(pidfd, identity, record, home);
+            let watched = Child::watch(pidfd, identity, record, state_dir);
             let child = watched.map_err(|source| FindError::Process { pid, source })?;
             return Ok(Found::Running(Box::new(child)));
         }
 
-        status = process::reap(&pidfd);
+        // Only etcd's parent gets an exit status. Without one, the cause is taken from etcd's log.
+        exit_status = process::reap(&pidfd);
     }
 
-    let exit = explain_exit(&home, record.run, status).map_err(record_error)?;
-    ProcessRecord::remove(&home).map_err(record_error)?;
+    let exit = explain_exit(&state_dir, record.run, exit_status).map_err(record_error)?;
+    ProcessRecord::remove(&state_dir).map_err(record_error)?;
 
     // No PID and no log output: the previous e2d died before it spawned etcd.
     let never_started = record.identity.is_none() && exit.lines.is_empty();
@@ -363,6 +383,7 @@ impl Child {
     pub async fn wait_for_exit(&self) -> &Exit {
         self.exit
             .get_or_init(|| async {
+                // A pidfd becomes readable when its process exits, but a wakeup can be spurious.
                 loop {
                     match self.pidfd.readable().await {
                         Ok(_) if process::has_exited(self.pidfd.get_ref()) => break,
@@ -372,9 +393,10 @@ impl Child {
                     }
                 }
 
-                // Free the ports for the next etcd.
+                // Release any sockets that kept the client ports closed, so that the next etcd can bind them.
                 let _ = self.take_port_gate().map(PortGate::open);
 
+                // If etcd's log or the free disk space cannot be read, classify the exit by its status alone.
                 let status = process::reap(self.pidfd.get_ref());
                 let exit =
                     explain_exit(&self.home, self.record.run, status).unwrap_or_else(|_| exit::classify(status, ""));

@@ -164,8 +164,11 @@ pub fn inspect_with_store(
     }
 }
 
-/// Returns [`Contents::OtherOwner`] or [`Contents::Foreign`] if e2d must not use the directory. Call this before
-/// creating anything in it.
+/// Checks whether e2d may use a path as its data directory. Call this before creating anything in it.
+///
+/// Returns [`Contents::OtherOwner`] if another user owns it, [`Contents::Foreign`] if its entries suggest that the path
+/// is a mistake, and `None` if it is usable or does not exist. `store` is the path of a local backup store, which may
+/// be inside it.
 pub fn detect_foreign(
     data_dir: &Utf8Path,
     wal_dir: Option<&Utf8Path>,
@@ -195,10 +198,13 @@ pub fn detect_foreign(
         return Ok(None);
     }
 
+    // Unrelated files are allowed. Only signs of a system directory, of another database, or of etcd data one level up
+    // or down count as a wrong path.
     let store_entry = store.and_then(|store| top_level_entry(data_dir, store));
-    let is_known = |name: &String| matches!(name.as_str(), "e2d" | "lost+found") || store_entry.as_ref() == Some(name);
+    let is_expected =
+        |name: &String| matches!(name.as_str(), "e2d" | "lost+found") || store_entry.as_ref() == Some(name);
     let foreign: Vec<String> =
-        names.into_iter().filter(|name| !is_known(name) && suggests_wrong_path(data_dir, name)).take(8).collect();
+        names.into_iter().filter(|name| !is_expected(name) && suggests_wrong_path(data_dir, name)).take(8).collect();
 
     if foreign.is_empty() { Ok(None) } else { Ok(Some(Contents::Foreign { names: foreign })) }
 }
@@ -248,59 +254,72 @@ fn failed(path: &Utf8Path) -> impl FnOnce(io::Error) -> InspectError + use<> {
     move |source| InspectError { path, source }
 }
 
-/// Reads a member's data without checking the directory's owner or other entries.
+/// Classifies a data directory by its WAL, raft snapshots and database file, without starting etcd. For an intact
+/// member, returns its IDs and raft state. `wal_dir` is set if the WAL is outside the data directory.
+///
+/// Corrupt or incomplete data is `Ok(Contents::Damaged)`; `Err` means that an I/O operation failed. The database's
+/// contents, the directory's owner and unrelated entries are not checked.
 pub(crate) fn read(data_dir: &Utf8Path, wal_dir: Option<&Utf8Path>) -> Result<Contents, InspectError> {
-    let member = data_dir.join("member");
-    let log = wal_path(data_dir, wal_dir);
+    let member_dir = data_dir.join("member");
+    let wal_location = wal_path(data_dir, wal_dir);
     let wal_exists = has_wal(data_dir, wal_dir)?;
-    if !wal_exists && !member.try_exists().map_err(failed(&member))? {
+    if !wal_exists && !member_dir.try_exists().map_err(failed(&member_dir))? {
         let dir_exists = data_dir.try_exists().map_err(failed(data_dir))?;
         return Ok(if dir_exists { Contents::Empty } else { Contents::Absent });
     }
 
-    let database = member.join("snap/db");
+    let database = member_dir.join("snap/db");
     let database_bytes = match std::fs::metadata(&database) {
         Ok(metadata) => Some(metadata.len()),
         Err(e) if e.kind() == io::ErrorKind::NotFound => None,
         Err(source) => return Err(failed(&database)(source)),
     };
-    let snapshot = snapshot::newest(&member.join("snap")).map_err(failed(&member))?;
+    let raft_snapshot = snapshot::newest(&member_dir.join("snap")).map_err(failed(&member_dir))?;
 
     if !wal_exists {
-        return Ok(match (snapshot, database_bytes) {
+        return Ok(match (raft_snapshot, database_bytes) {
+            // A raft snapshot proves that this member once had a WAL.
             (Some(_), _) => {
                 let what = "raft snapshots exist but the WAL is missing".to_owned();
-                Contents::Damaged(Damage { file: log, offset: 0, what, ids: None })
+                Contents::Damaged(Damage { file: wal_location, offset: 0, what, ids: None })
             }
+            // etcd creates the WAL last, so either its first start was interrupted or the WAL is lost. Only the caller
+            // can tell which.
             (None, Some(database_bytes)) => Contents::Unlogged { database_bytes },
             (None, None) => Contents::Empty,
         });
     }
 
-    let wal = match wal::read(&log) {
+    let wal = match wal::read(&wal_location) {
         Ok(wal) => wal,
         Err(WalError::Damaged { file, offset, what, ids }) => {
-            return Ok(Contents::Damaged(Damage { file: log.join(file), offset, what, ids }));
+            return Ok(Contents::Damaged(Damage { file: wal_location.join(file), offset, what, ids }));
         }
         Err(WalError::Io { path, source }) => return Err(InspectError { path, source }),
+        // The WAL was removed since the check above.
         Err(WalError::Missing) => return Ok(Contents::Empty),
     };
 
-    let ids = Some((wal.cluster, wal.member));
+    // etcd can rebuild a missing database, but only by replaying the WAL from its very first entry.
     let starts_at_snapshot = wal.snapshot.index > 0;
     if starts_at_snapshot && database_bytes.is_none() {
+        let ids = Some((wal.cluster, wal.member));
         let what = "the WAL starts at a raft snapshot but the database is missing".to_owned();
         return Ok(Contents::Damaged(Damage { file: database, offset: 0, what, ids }));
     }
+
+    // These differ if the WAL ends with an uncommitted membership change. etcd starts with the committed voters.
+    let latest_voters = voters(raft_snapshot.as_ref(), &wal.changes, wal.last.index);
+    let committed_voters = voters(raft_snapshot.as_ref(), &wal.changes, wal.hard_state.commit);
 
     Ok(Contents::Member(MemberData {
         cluster: wal.cluster,
         member: wal.member,
         last: wal.last,
         hard_state: wal.hard_state,
-        voters: voters(snapshot.as_ref(), &wal.changes, wal.last.index),
-        electors: voters(snapshot.as_ref(), &wal.changes, wal.hard_state.commit),
-        snapshot: snapshot.map(|snapshot| snapshot.position),
+        voters: latest_voters,
+        electors: committed_voters,
+        snapshot: raft_snapshot.map(|newest| newest.position),
         cluster_version: wal.cluster_version,
         database_bytes,
         torn: wal.torn,

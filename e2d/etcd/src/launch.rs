@@ -213,11 +213,14 @@ impl Launch {
         Ok(args.0)
     }
 
+    /// Validates the member name, paths, URLs, raft timing and initial cluster, and returns the first problem.
     fn check(&self) -> Result<(), LaunchError> {
+        // These characters are the separators in `--initial-cluster`.
         if self.name.is_empty() || self.name.contains(['=', ',']) {
             return Err(LaunchError::Name { name: self.name.clone() });
         }
 
+        // etcd runs in another working directory than e2d, so paths must be absolute.
         let tls_settings = [&self.client_tls, &self.peer_tls].into_iter().flatten();
         let tls_files = tls_settings.flat_map(|tls| [&tls.certificate, &tls.key, &tls.authority]);
         let mut paths = tls_files.chain(&self.wal_dir).chain([&self.data_dir]);
@@ -234,6 +237,7 @@ impl Launch {
         }
         check_listeners(&self.metrics, self.client_tls.as_ref())?;
 
+        // These are etcd's own defaults and limits.
         let heartbeat = self.tuning.heartbeat.unwrap_or(Duration::from_millis(100));
         let election = self.tuning.election.unwrap_or(Duration::from_secs(1));
         let is_valid_timing = !heartbeat.is_zero() && election >= heartbeat * 5 && election <= Duration::from_secs(50);
@@ -241,7 +245,9 @@ impl Launch {
             return Err(LaunchError::Election { heartbeat, election });
         }
 
-        let (Start::Found { founders: listed, .. } | Start::Join { members: listed }) = &self.start else {
+        // A member that bootstraps or joins a cluster must be in the initial cluster. A restart has none to check.
+        let (Start::Found { founders: initial_cluster, .. } | Start::Join { members: initial_cluster }) = &self.start
+        else {
             return Ok(());
         };
         let sorted = |urls: &[Url]| {
@@ -251,8 +257,9 @@ impl Launch {
         };
 
         // A member that has never started has no name in etcd's member list, so the caller must fill in its own.
-        let is_listed =
-            listed.iter().any(|(name, urls)| *name == self.name && sorted(urls) == sorted(&self.peer.advertise));
+        let is_listed = initial_cluster
+            .iter()
+            .any(|(name, urls)| *name == self.name && sorted(urls) == sorted(&self.peer.advertise));
         if is_listed {
             return Ok(());
         }
@@ -316,6 +323,7 @@ impl Launch {
         }
     }
 
+    /// Adds etcd's flags for the quota, raft snapshots, compaction, corruption checks and fsync.
     fn storage(&self, version: EtcdVersion, args: &mut Args) {
         // Disable the quota while the client port is closed: only e2d writes, and a restored database may already
         // exceed it.
@@ -338,6 +346,8 @@ impl Launch {
             }
         }
 
+        // `compares` enables the check against the peers' data at startup. etcd 3.6 turned these flags into feature
+        // gates.
         match version.minor {
             Minor::V3_4 | Minor::V3_5 => {
                 args.put(extra::INITIAL_CORRUPT_CHECK, self.compares);

@@ -120,8 +120,11 @@ struct Responses {
     metrics: Option<Result<Metrics, ScrapeError>>,
 }
 
-/// Queries a running etcd concurrently. An etcd that does not serve clients yet accepts connections without responding,
-/// so the status request is abandoned soon after the metrics arrive.
+/// Requests the local etcd's status and, if `options` ask for them, its metrics and member list. A response is `None`
+/// if its request was skipped or abandoned.
+///
+/// An etcd that does not serve clients yet serves metrics, but leaves other requests hanging. So the status request
+/// runs alongside the scrape, and is abandoned soon after the scrape ends.
 async fn query_etcd(client: &Client, data_dir: &Utf8Path, options: PollOptions) -> Responses {
     let status_client = client.with_timeout(STATUS_TIMEOUT);
     let quorum_client = client.with_timeout(QUORUM_TIMEOUT);
@@ -134,25 +137,25 @@ async fn query_etcd(client: &Client, data_dir: &Utf8Path, options: PollOptions) 
         }
         metrics
     };
-    let too_late = async {
+    let grace_period_over = async {
         scraped.notified().await;
         tokio::time::sleep(STATUS_GRACE_PERIOD).await;
     };
 
-    let answers = async {
+    let status_and_members = async {
         let status = tokio::select! {
             status = status_client.status() => Some(status),
-            () = too_late => None,
+            () = grace_period_over => None,
         };
 
         // An etcd that does not return its status will not return the member list either.
-        let answered = status.as_ref().is_some_and(Result::is_ok);
-        let members = when(answered && options.members, quorum_client.members(Consistency::Linearizable)).await;
+        let has_status = status.as_ref().is_some_and(Result::is_ok);
+        let members = when(has_status && options.members, quorum_client.members(Consistency::Linearizable)).await;
         (status, members)
     };
 
     // Boxed: together they would make every future that awaits this one larger than 32 KB.
-    let (metrics, (status, members)) = tokio::join!(Box::pin(metrics), Box::pin(answers));
+    let (metrics, (status, members)) = tokio::join!(Box::pin(metrics), Box::pin(status_and_members));
     Responses { status, members, metrics }
 }
 

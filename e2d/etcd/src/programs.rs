@@ -165,6 +165,11 @@ fn locate((name, install): BinarySpec, dirs: &[Utf8PathBuf]) -> Result<Utf8PathB
     Err(FindError::Missing { name, looked_in: dirs.iter().map(ToString::to_string).collect(), install })
 }
 
+/// Runs the `etcd`, `etcdutl` or `etcdctl` binary at `path` to get its version. `install` is the installation hint for
+/// error messages.
+///
+/// [`FindError::Unasked`] means a temporary problem of the host, such as a lack of memory, which says nothing about the
+/// binary. [`FindError::Silent`] means that the binary did not finish before the timeout, `within`.
 async fn version_of((name, install): BinarySpec, path: &Utf8Path, within: Duration) -> Result<EtcdVersion, FindError> {
     let version_arg = if name == ETCD.0 { "--version" } else { "version" };
     let mut command = tokio::process::Command::new(path);

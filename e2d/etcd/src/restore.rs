@@ -119,6 +119,12 @@ pub async fn restore_in_place(
     restore_with(programs, launch, database, bump, programs.etcdctl.is_none().then_some(skeleton)).await
 }
 
+/// Creates a member's data directory from the snapshot file `database`, with its revision increased by `bump`. Returns
+/// the new cluster and member IDs. Refuses a directory that is in use or already has etcd data.
+///
+/// etcd's restore tools write to a scratch directory, which is verified and then renamed into place. With `skeleton`,
+/// they process only a small extract of the database, and `database` itself is modified and moved, which saves copying
+/// it.
 async fn restore_with(
     programs: &RestorePrograms,
     launch: &Launch,
@@ -141,6 +147,8 @@ async fn restore_with(
     }
 
     datadir::create(data_dir).map_err(failed(data_dir))?;
+
+    // Remove the scratch directories of an interrupted restore.
     clear(launch).map_err(failed(data_dir))?;
     let scratch = Scratch::of(launch);
     durable::private_dir(&scratch.dir).map_err(failed(&scratch.dir))?;
@@ -239,6 +247,11 @@ impl Scratch {
         Ok(output)
     }
 
+    /// Restores the snapshot file `database` into this scratch directory with etcd's tools, and returns where the data
+    /// is.
+    ///
+    /// A nonzero `bump` increases the revision and marks the earlier ones as compacted, so that clients never see the
+    /// revision go backward and watchers must list again. `programs.etcdctl` is set only for etcd 3.4.
     async fn run_tools(
         &self,
         programs: &RestorePrograms,
@@ -263,7 +276,8 @@ impl Scratch {
         let etcdutl_output = if programs.etcdctl.is_some() { &bumped } else { &output };
         run(&programs.etcdutl, launch, database, has_digest, etcdutl_output, &options).await?;
         if let Some(etcdctl) = &programs.etcdctl {
-            run(etcdctl, launch, &bumped.dir.join("member/snap/db"), false, &output, &[]).await?;
+            let has_digest = false;
+            run(etcdctl, launch, &bumped.dir.join("member/snap/db"), has_digest, &output, &[]).await?;
         }
         Ok(output)
     }
@@ -300,6 +314,12 @@ fn install(launch: &Launch, output: &ToolOutput, expected: Restored) -> Result<R
     Ok(expected)
 }
 
+/// Runs `snapshot restore` of `etcdutl` or `etcdctl`, which turns `database` into the data of a new cluster's member in
+/// the directories of `into`. `launch` must bootstrap a cluster, because the IDs derive from its initial members and
+/// token.
+///
+/// `has_digest` says whether the file ends in a SHA-256 for the tool to verify. If the tool fails, the error has its
+/// exit status and the cause from its stderr.
 async fn run(
     program: &Program,
     launch: &Launch,

@@ -137,6 +137,8 @@ async fn get(
     get_at(&crate::datadir::state_dir(data_dir).join(name), path, timeout).await
 }
 
+/// Sends an HTTP GET for `path` over etcd's Unix socket, and returns the status and body, even for an error status.
+/// `within` is the timeout for the whole exchange.
 async fn get_at(socket: &Utf8Path, path: &'static str, within: Duration) -> Result<(StatusCode, String), ScrapeError> {
     let exchange = async {
         let stream = socket::connect(socket).await;
@@ -180,7 +182,7 @@ const METRIC_PREFIXES: [&str; 6] = [
 
 /// Parses the metrics that e2d uses from the Prometheus text format. Malformed lines are skipped.
 fn parse(text: &str) -> Metrics {
-    let mut found = Metrics::default();
+    let mut metrics = Metrics::default();
     let relevant = text.lines().filter(|line| METRIC_PREFIXES.iter().any(|name| line.starts_with(name)));
 
     for line in relevant {
@@ -189,33 +191,33 @@ fn parse(text: &str) -> Metrics {
         let integer = value.max(0.0) as u64;
 
         match name {
-            "etcd_server_has_leader" => found.has_leader = is_set,
-            "etcd_debugging_auth_revision" => found.auth_revision = Some(integer),
-            "etcd_server_is_leader" => found.is_leader = is_set,
-            "etcd_server_is_learner" => found.is_learner = is_set,
-            "etcd_server_proposals_committed_total" => found.committed = Some(integer),
-            "etcd_server_proposals_applied_total" => found.applied = Some(integer),
-            "etcd_debugging_mvcc_current_revision" => found.revision = Some(Revision(value.max(0.0) as i64)),
-            "etcd_server_leader_changes_seen_total" => found.leader_changes = integer,
-            "etcd_mvcc_db_total_size_in_bytes" => found.database_bytes = integer,
-            "etcd_mvcc_db_total_size_in_use_in_bytes" => found.used_bytes = integer,
-            "etcd_server_quota_backend_bytes" => found.quota_bytes = integer,
-            "etcd_disk_wal_fsync_duration_seconds_count" => found.log_sync.count = integer,
-            "etcd_disk_wal_fsync_duration_seconds_sum" => found.log_sync.sum_seconds = value,
+            "etcd_server_has_leader" => metrics.has_leader = is_set,
+            "etcd_debugging_auth_revision" => metrics.auth_revision = Some(integer),
+            "etcd_server_is_leader" => metrics.is_leader = is_set,
+            "etcd_server_is_learner" => metrics.is_learner = is_set,
+            "etcd_server_proposals_committed_total" => metrics.committed = Some(integer),
+            "etcd_server_proposals_applied_total" => metrics.applied = Some(integer),
+            "etcd_debugging_mvcc_current_revision" => metrics.revision = Some(Revision(value.max(0.0) as i64)),
+            "etcd_server_leader_changes_seen_total" => metrics.leader_changes = integer,
+            "etcd_mvcc_db_total_size_in_bytes" => metrics.database_bytes = integer,
+            "etcd_mvcc_db_total_size_in_use_in_bytes" => metrics.used_bytes = integer,
+            "etcd_server_quota_backend_bytes" => metrics.quota_bytes = integer,
+            "etcd_disk_wal_fsync_duration_seconds_count" => metrics.log_sync.count = integer,
+            "etcd_disk_wal_fsync_duration_seconds_sum" => metrics.log_sync.sum_seconds = value,
             "etcd_network_peer_received_bytes_total" => {
                 let from = label.and_then(|label| label.strip_prefix("From=\"")?.strip_suffix('"')?.parse().ok());
                 // etcd counts connection keepalives under member ID 0.
                 if let Some(MemberId(id @ 1..)) = from
-                    && found.received_bytes.len() < MAX_PEERS
+                    && metrics.received_bytes.len() < MAX_PEERS
                 {
-                    found.received_bytes.insert(MemberId(id), integer);
+                    metrics.received_bytes.insert(MemberId(id), integer);
                 }
             }
             _ => {}
         }
     }
 
-    found
+    metrics
 }
 
 /// Parses a line into its metric name, raw labels and value.

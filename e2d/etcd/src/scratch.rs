@@ -59,17 +59,23 @@ pub enum ScratchError {
 impl Scratch {
     /// Starts a single-member etcd on the data in `dir/data`, and waits without a timeout until it serves. Its sockets
     /// and log are created in `dir`, which must be private and not otherwise in use.
+    ///
+    /// This etcd is temporary, and is killed if e2d exits. If its data has authentication enabled, the returned client
+    /// has root access. Fails with etcd's logged error if etcd exits before it serves.
     pub async fn start(program: &Program, dir: &Utf8Path) -> Result<Self, ScratchError> {
         let failed = |source| ScratchError::Io { dir: dir.to_owned(), source };
         for name in [socket::CLIENT, PEER, LOG] {
             durable::remove(&dir.join(name)).map_err(failed)?;
         }
         let log = fs_err::File::create(dir.join(LOG)).map_err(failed)?.into_parts().0;
+
+        // etcd will trust JWTs signed with this throwaway key, so e2d needs no password.
         let (signer, token_flag) = token::Signer::create(dir).map_err(failed)?;
 
         let mut command = Command::new(&program.path);
         command.arg(format!("--data-dir={}", dir.join("data"))).args(arguments(program)).arg(token_flag);
         command.current_dir(dir).env_clear();
+        // Keep etcd from dialing the members in its data, which could mistake this copy for the original.
         command.envs(["HTTP_PROXY", "HTTPS_PROXY"].map(|name| (name, UNREACHABLE_PROXY)));
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(log);
         tool::kill_on_parent_exit(&mut command);
@@ -96,6 +102,7 @@ impl Scratch {
                     scratch.client = scratch.client.with_session(Some(session)).await?;
                     return Ok(scratch);
                 }
+                // etcd is still starting.
                 Err(_) => {}
             }
 

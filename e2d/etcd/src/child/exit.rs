@@ -134,6 +134,8 @@ struct ParsedLine {
 }
 
 /// Determines why etcd exited from its exit status, if known, and the tail of its log.
+///
+/// `status` is `None` if etcd was not a child of this process. The result also has the log lines to show the operator.
 pub(super) fn classify(status: Option<Status>, tail: &str) -> Exit {
     let lines: Vec<ParsedLine> = tail.lines().filter(|line| !line.trim().is_empty()).map(parse_line).collect();
     let (code, signal) = match status {
@@ -142,25 +144,26 @@ pub(super) fn classify(status: Option<Status>, tail: &str) -> Exit {
         None => (None, None),
     };
 
-    let fatal = lines.iter().position(|line| line.fatal);
+    let first_fatal_line = lines.iter().position(|line| line.fatal);
     let has_logged = |message: &str| lines.iter().any(|line| line.text.contains(message));
     let cause = if has_logged(REMOVED_MESSAGE) {
         Cause::RemovedFromCluster
     } else if signal.is_some_and(|signal| signal != TERM) {
         Cause::Killed
-    } else if let Some(first) = fatal {
+    } else if let Some(first) = first_fatal_line {
         cause_from_patterns(lines.get(first..).unwrap_or_default())
     } else if signal == Some(TERM) || has_logged(SHUTDOWN_MESSAGE) {
         // After a graceful shutdown, etcd kills itself with SIGTERM. As PID 1 it exits with code 0 instead.
         Cause::Stopped
     } else if status.is_none() {
+        // etcd logged neither a fatal error nor a shutdown, which suggests SIGKILL or a power loss.
         Cause::Killed
     } else {
         Cause::Other
     };
 
-    let error = explanation(&lines, fatal, cause).map(|line| line.text.clone());
-    Exit { cause, code, signal, lines: relevant_lines(lines, fatal), error }
+    let error = explanation(&lines, first_fatal_line, cause).map(|line| line.text.clone());
+    Exit { cause, code, signal, lines: relevant_lines(lines, first_fatal_line), error }
 }
 
 /// Warnings that a running etcd logs about its clients and peers. They never explain an exit.

@@ -122,6 +122,7 @@ pub(super) fn user_of(data_dir: &Utf8Path) -> io::Result<Option<User>> {
     // A shared lock, so that concurrent checks do not detect each other. Closing the file releases it.
     match database.file().try_lock_shared() {
         Ok(()) => Ok(None),
+        // Some process holds the lock, but its PID is unknown.
         Err(TryLockError::WouldBlock) => Ok(Some(User::Unseen)),
         Err(TryLockError::Error(e)) => Err(e),
     }

@@ -76,6 +76,9 @@ impl Changes {
     }
 
     /// Receives one watch response and queues its changes, or reopens the watch if it is closed.
+    ///
+    /// Changes collect in `pending` until their revision is complete, and then move to `ready` as one group. etcd is
+    /// slow to split responses into fragments, so those are requested only to get past a response that is too large.
     async fn receive(&mut self) -> Result<(), CallError> {
         let Some(stream) = &mut self.stream else {
             self.stream = Some(Box::pin(self.client.watch(self.from, self.fragments)).await?);
@@ -114,6 +117,7 @@ impl Changes {
             let lease = kv.lease;
 
             let deletion = event.r#type == EventType::Delete as i32;
+            // Match etcd's database format, in which a deletion has only the key.
             if deletion {
                 kv.create_revision = 0;
                 kv.mod_revision = 0;
@@ -131,6 +135,7 @@ impl Changes {
 
         // A response ends on a revision boundary unless it is marked as a fragment.
         if !is_fragment && let Some(last) = self.pending.last() {
+            // A reopened watch resumes here.
             self.from = self.from.max(Revision(last.revision.0 + 1));
             if self.fragments {
                 // The oversized response is complete, so the next call reopens the watch without fragments.

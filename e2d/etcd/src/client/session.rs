@@ -96,7 +96,8 @@ impl Client {
         }
     }
 
-    /// Logs in if etcd rejects the session.
+    /// Probes etcd with a read, and logs in if etcd rejects it as unauthorized. Returns `Ok` without logging in if the
+    /// client has no credentials, or if the probe succeeds or fails for another reason.
     pub(super) async fn authorize(&self) -> Result<(), CallError> {
         let Some(session) = self.session.clone() else { return Ok(()) };
         if !self.is_rejected().await {
@@ -104,8 +105,8 @@ impl Client {
         }
 
         // The lock allows one login at a time. A rejected login is not retried before `RETRY_DELAY`.
-        let mut rejected = session.rejected.clone().lock_owned().await;
-        if let Some((rejected_at, error)) = rejected.as_ref()
+        let mut last_rejection = session.rejected.clone().lock_owned().await;
+        if let Some((rejected_at, error)) = last_rejection.as_ref()
             && rejected_at.elapsed() < RETRY_DELAY
         {
             return Err(error.clone());
@@ -119,7 +120,7 @@ impl Client {
                 Err(error) if error.kind == Kind::NotForLearners => Ok(()),
                 Err(error) if error.kind == Kind::AuthRequired => {
                     session.reset();
-                    *rejected = Some((Instant::now(), error.clone()));
+                    *last_rejection = Some((Instant::now(), error.clone()));
                     Err(error)
                 }
                 other => other,

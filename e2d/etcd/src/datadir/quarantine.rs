@@ -53,7 +53,8 @@ pub enum QuarantineError {
     },
 }
 
-/// Moves etcd's data into quarantine. Returns `None` if there is no data.
+/// Moves etcd's data into a new, numbered quarantine directory instead of deleting it, and returns that entry. Returns
+/// `None` if there is no data, and fails if a process is using it.
 ///
 /// `reason` becomes part of the directory name. Only its lowercase letters, digits and dashes are kept.
 pub fn quarantine_data(
@@ -81,6 +82,7 @@ pub fn quarantine_data(
     let path = quarantine_dir(data_dir).join(&name);
     durable::private_dir(&path).map_err(failed(&path))?;
 
+    // A separate WAL may be on another file system, which a rename cannot leave, so it is quarantined there.
     let mut wal_path = None;
     if let Some(wal) = wal {
         let to = wal_quarantine_dir(wal).join(&name);
@@ -117,7 +119,8 @@ pub fn list(data_dir: &Utf8Path, wal_dir: Option<&Utf8Path>) -> io::Result<Vec<Q
     Ok(found)
 }
 
-/// Deletes the oldest entries until the rest are within the limits, and returns the deleted ones.
+/// Deletes the oldest quarantined copies of etcd's data until the rest are within the count and age limits in `keep`.
+/// Returns the deleted entries.
 pub fn prune(
     data_dir: &Utf8Path,
     wal_dir: Option<&Utf8Path>,
@@ -129,16 +132,16 @@ pub fn prune(
         move |source| QuarantineError::Io { path, what: "delete quarantined data", source }
     };
 
-    let mut kept = list(data_dir, wal_dir).map_err(failed(data_dir))?;
-    let Some(newest) = kept.pop() else { return Ok(Vec::new()) };
+    let mut older_entries = list(data_dir, wal_dir).map_err(failed(data_dir))?;
+    let Some(newest) = older_entries.pop() else { return Ok(Vec::new()) };
     let mut deleted = Vec::new();
 
     // The newest entry counts toward the limit, but never expires.
-    while !kept.is_empty() {
-        let too_many = kept.len() + 1 > keep.count;
-        let oldest = kept.remove(0);
+    while !older_entries.is_empty() {
+        let too_many = older_entries.len() + 1 > keep.count;
+        let oldest = older_entries.remove(0);
         let modified =
-            std::fs::metadata(&oldest.path).and_then(|found| found.modified()).map_err(failed(&oldest.path))?;
+            std::fs::metadata(&oldest.path).and_then(|metadata| metadata.modified()).map_err(failed(&oldest.path))?;
 
         // If the clock went backward, the entry's age is zero.
         let too_old = now.duration_since(modified).unwrap_or_default() > keep.age;

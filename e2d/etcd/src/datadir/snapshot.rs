@@ -53,10 +53,11 @@ fn position(name: &str) -> Option<Position> {
     Some(Position { term: number(term)?, index: number(index)? })
 }
 
-/// Returns a snapshot's voters, or `None` if the file is corrupt.
+/// Returns the voting members in one of etcd's raft snapshot files, or `None` if the file is corrupt. The list is empty
+/// if the CRC matches but the metadata cannot be parsed.
 ///
 /// The file is a protobuf message with a CRC followed by a payload. The payload is another message, with data followed
-/// by metadata.
+/// by metadata. It is parsed by hand, so that memory use does not grow with the file.
 fn voters(path: &Utf8Path) -> io::Result<Option<Vec<MemberId>>> {
     let mut file = io::BufReader::new(std::fs::File::open(path)?);
 
@@ -74,8 +75,8 @@ fn voters(path: &Utf8Path) -> io::Result<Option<Vec<MemberId>>> {
     let mut buffer = vec![0; 1 << 16];
     let mut checksum = 0;
     let mut read_bytes = 0;
-    let mut start = Vec::new();
-    let mut end = Vec::new();
+    let mut payload_head = Vec::new();
+    let mut payload_tail = Vec::new();
     loop {
         let count = file.read(&mut buffer)?;
         if count == 0 {
@@ -86,18 +87,18 @@ fn voters(path: &Utf8Path) -> io::Result<Option<Vec<MemberId>>> {
         checksum = crc32c::crc32c_append(checksum, part);
         read_bytes += count as u64;
 
-        if start.is_empty() {
-            start.extend_from_slice(part.get(..16).unwrap_or(part));
+        if payload_head.is_empty() {
+            payload_head.extend_from_slice(part.get(..16).unwrap_or(part));
         }
-        end.extend_from_slice(part);
-        end.drain(..end.len().saturating_sub(TAIL_BYTES));
+        payload_tail.extend_from_slice(part);
+        payload_tail.drain(..payload_tail.len().saturating_sub(TAIL_BYTES));
     }
 
     let is_intact = read_bytes == length && u64::from(checksum) == crc;
     if !is_intact {
         return Ok(None);
     }
-    Ok(Some(metadata(&start, &end, length).unwrap_or_default()))
+    Ok(Some(metadata(&payload_head, &payload_tail, length).unwrap_or_default()))
 }
 
 /// Parses the voters from the metadata, given the payload's first bytes, last bytes and total length. Returns `None` if

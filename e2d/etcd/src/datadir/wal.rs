@@ -145,7 +145,10 @@ struct V2Proposal {
     value: String,
 }
 
-/// Reads and verifies the WAL in a directory.
+/// Reads and verifies every segment file of etcd's WAL, and returns the member's IDs and final raft state.
+///
+/// A partly written (torn) record at the end of the last segment is normal after a crash, and is only noted in the
+/// result. Any other invalid record is [`WalError::Damaged`].
 pub(super) fn read(dir: &Utf8Path) -> Result<Wal, WalError> {
     let names = segments(dir)?;
     let mut reader = Reader::default();
@@ -189,6 +192,7 @@ pub(super) fn read(dir: &Utf8Path) -> Result<Wal, WalError> {
 
     // etcd ignores a snapshot record beyond the commit index.
     let snapshot = reader.snapshots.filter(|snapshot| snapshot.index <= reader.state.commit).unwrap_or_default();
+    // A snapshot received from the leader can be ahead of every entry.
     let last = if snapshot.index >= reader.last.index { snapshot } else { reader.last };
 
     let State { term, vote, commit } = reader.state;
@@ -263,25 +267,28 @@ struct Reader {
 }
 
 impl Reader {
+    /// Updates the raft state read so far with the next WAL record. An error describes how the WAL is corrupt.
     fn apply(&mut self, kind: segment::Kind, data: &[u8]) -> Result<(), &'static str> {
         match kind {
             segment::Kind::Metadata => {
                 let metadata = Metadata::decode(data).map_err(|_| "invalid metadata record")?;
                 let ids = (ClusterId(metadata.cluster), MemberId(metadata.node));
-                if self.ids.is_some_and(|known| known != ids) {
+                if self.ids.is_some_and(|earlier_ids| earlier_ids != ids) {
                     return Err("WAL segments belong to different members");
                 }
                 self.ids = Some(ids);
             }
             segment::Kind::Entry => {
                 let entry = Entry::decode(data).map_err(|_| "invalid raft entry")?;
-                let newest = self.last.index.max(self.snapshots.map_or(0, |snapshot| snapshot.index));
-                let follows_gap = newest != 0 && entry.index > newest.saturating_add(1);
+                let highest_index = self.last.index.max(self.snapshots.map_or(0, |snapshot| snapshot.index));
+                // The first entry may have any index, because etcd purges old segments.
+                let follows_gap = highest_index != 0 && entry.index > highest_index.saturating_add(1);
                 if follows_gap {
                     return Err("raft entries are missing");
                 }
 
-                // A repeated index overwrites uncommitted entries, so the last record wins.
+                // A repeated index overwrites the uncommitted entries from there on, including their membership
+                // changes.
                 self.last = Position { term: entry.term, index: entry.index };
                 while self.changes.pop_if(|change| change.index >= entry.index).is_some() {}
 

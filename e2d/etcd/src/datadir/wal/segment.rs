@@ -113,26 +113,30 @@ impl Segment {
         Ok(u64::from_le_bytes(bytes))
     }
 
-    /// Reads the frame with this length field. Returns `None` for a CRC record.
-    fn frame(&mut self, length: u64) -> io::Result<Result<Option<Kind>, Fault>> {
-        let (bytes, padding) = split(length);
-        let body = bytes + padding;
+    /// Reads and verifies the WAL record that follows `length_field`. On success, stores it in `self.record`, and
+    /// advances the offset and the running CRC.
+    ///
+    /// Returns the record's type, or `None` for a CRC record, which only links a segment to the previous one. The outer
+    /// error is an I/O failure, and the inner one a partly written (torn) or corrupt record.
+    fn frame(&mut self, length_field: u64) -> io::Result<Result<Option<Kind>, Fault>> {
+        let (record_bytes, padding) = split(length_field);
+        let padded_bytes = record_bytes + padding;
         let remaining_bytes = self.size - self.offset - FRAME;
-        if body > remaining_bytes {
+        if padded_bytes > remaining_bytes {
             return Ok(Err(Fault::Torn));
         }
-        if body > MAX_RECORD_BYTES {
+        if padded_bytes > MAX_RECORD_BYTES {
             return Ok(Err(Fault::Damaged("record exceeds 128 MiB")));
         }
 
-        let mut frame = vec![0; body as usize];
+        let mut frame = vec![0; padded_bytes as usize];
         self.file.read_exact(&mut frame)?;
 
         // An invalid record with an all-zero sector is an interrupted write, not corruption.
-        let torn_or =
+        let torn_or_damaged =
             |what| if has_empty_sector(&frame, self.offset + FRAME) { Fault::Torn } else { Fault::Damaged(what) };
-        let Some(Ok(record)) = frame.get(..bytes as usize).map(Record::decode) else {
-            return Ok(Err(torn_or("record is not valid protobuf")));
+        let Some(Ok(record)) = frame.get(..record_bytes as usize).map(Record::decode) else {
+            return Ok(Err(torn_or_damaged("record is not valid protobuf")));
         };
 
         let kind = match record.kind {
@@ -141,13 +145,13 @@ impl Segment {
             3 => Some(Kind::State),
             4 => None,
             5 => Some(Kind::Snapshot),
-            _ => return Ok(Err(torn_or("unknown record type"))),
+            _ => return Ok(Err(torn_or_damaged("unknown record type"))),
         };
 
         if kind.is_some() {
             let crc = crc32c::crc32c_append(self.crc, &record.data);
             if record.crc != crc {
-                return Ok(Err(torn_or("record CRC mismatch")));
+                return Ok(Err(torn_or_damaged("record CRC mismatch")));
             }
             self.crc = crc;
         } else {
@@ -159,20 +163,23 @@ impl Segment {
         }
 
         self.record = record;
-        self.offset += FRAME + body;
+        self.offset += FRAME + padded_bytes;
         Ok(Ok(kind))
     }
 
-    /// Classifies the tail of the newest segment: a clean end, a torn record, or corruption followed by valid records.
+    /// Classifies what follows the last valid record of the newest WAL segment.
+    ///
+    /// Only zeros are a clean end. Other data is a write that a crash interrupted (torn), and `lost_bytes` is its
+    /// length up to the last nonzero byte. If valid records follow, the segment counts as damaged instead.
     fn classify_tail(&mut self) -> io::Result<Step<'_>> {
         if self.size - self.offset > MAX_TAIL_BYTES {
             return Ok(Step::Damaged("more than 1 GiB follows the last record"));
         }
 
         self.file.seek(SeekFrom::Start(self.offset))?;
-        let mut rest = Vec::new();
+        let mut tail = Vec::new();
         let mut lost_bytes = 0;
-        let mut read = 0;
+        let mut scanned_bytes = 0;
         let mut buffer = vec![0; 1 << 16];
         let zeros = buffer.clone();
 
@@ -183,22 +190,23 @@ impl Segment {
             // Most of the tail is preallocated zeros, so compare whole chunks before scanning bytes.
             let last_nonzero = if zeros.starts_with(chunk) { None } else { chunk.iter().rposition(|&byte| byte != 0) };
             if let Some(last) = last_nonzero {
-                lost_bytes = read + last as u64 + 1;
+                lost_bytes = scanned_bytes + last as u64 + 1;
             }
 
             // Buffer the tail only up to its last nonzero chunk.
-            let has_unbuffered_data = lost_bytes > rest.len() as u64;
+            let has_unbuffered_data = lost_bytes > tail.len() as u64;
             if has_unbuffered_data && lost_bytes <= MAX_RECORD_BYTES {
-                rest.resize(read as usize, 0);
-                rest.extend_from_slice(chunk);
+                // Fill in the all-zero chunks that were skipped.
+                tail.resize(scanned_bytes as usize, 0);
+                tail.extend_from_slice(chunk);
             }
-            read += count as u64;
+            scanned_bytes += count as u64;
         }
 
         if lost_bytes == 0 {
             return Ok(Step::End);
         }
-        if has_intact_records(&rest) {
+        if has_intact_records(&tail) {
             return Ok(Step::Damaged("truncated record is followed by valid records"));
         }
         Ok(Step::Torn { lost_bytes })
