@@ -116,8 +116,12 @@ pub(crate) struct Items {
 }
 
 impl Items {
-    /// Merges a received item into the store. `gone_for` is how long the sender has considered the item's publisher
-    /// down.
+    /// Stores a received item, the value that a node (its origin) has published on a topic, unless it is outdated, a
+    /// duplicate or over a limit.
+    ///
+    /// `boot` identifies one process of the node. Processes are ordered by `bump`, a generation number, and one
+    /// process's items by `counter`. `direct` means that the origin itself sent the item. `gone_for` is how long the
+    /// sender has considered the origin down.
     pub(crate) fn merge(
         &mut self,
         head: Head,
@@ -141,31 +145,33 @@ impl Items {
         }
 
         // An item from a new process ends the node's previous process, whose items then no longer count.
-        let ended = origin.map(|origin| origin.boot).filter(|current_boot| *current_boot != boot);
-        let known = match origin {
-            Some(origin) if ended.is_none() => origin.topics.get(&head.topic),
+        let replaced_process = origin.map(|origin| origin.boot).filter(|current_boot| *current_boot != boot);
+        let stored = match origin {
+            Some(origin) if replaced_process.is_none() => origin.topics.get(&head.topic),
             _ => None,
         };
 
         // A relayed item is accepted once more when its publisher confirms it directly.
-        let is_same_item = known.is_some_and(|entry| entry.version.counter == counter);
-        let confirms = is_same_item && direct && known.is_some_and(|entry| !entry.direct);
-        match known {
-            Some(entry) if entry.version == head.version && !confirms => return MergeResult::Duplicate,
+        let is_same_item = stored.is_some_and(|entry| entry.version.counter == counter);
+        let confirms_relayed = is_same_item && direct && stored.is_some_and(|entry| !entry.direct);
+        match stored {
+            Some(entry) if entry.version == head.version && !confirms_relayed => return MergeResult::Duplicate,
             Some(entry) if entry.version != head.version && !head.version.supersedes(&entry.version) => {
                 return MergeResult::Stale;
             }
-            _ if !self.has_capacity(&head, body.len(), ended.is_some()) => return MergeResult::Rejected,
+            _ if !self.has_capacity(&head, body.len(), replaced_process.is_some()) => return MergeResult::Rejected,
             _ => {}
         }
 
-        let was_direct = is_same_item && known.is_some_and(|entry| entry.direct);
-        let dropped_items = ended.is_some() && self.drop_items(head.origin);
+        let was_direct = is_same_item && stored.is_some_and(|entry| entry.direct);
+        let dropped_items = replaced_process.is_some() && self.drop_items(head.origin);
+        // The expiry applies only to an origin that was unknown, and is cancelled once SWIM reports it alive.
         let drop_at = now + DEAD_ITEM_TTL.saturating_sub(gone_for);
         self.put(head, Bytes::copy_from_slice(body), direct || was_direct, Some(drop_at));
 
-        let notify = !is_same_item || confirms;
-        let ended = if dropped_items { ended } else { None };
+        // The application needs no event for an item that was merely republished with a higher bump.
+        let notify = !is_same_item || confirms_relayed;
+        let ended = if dropped_items { replaced_process } else { None };
         MergeResult::Accepted { notify, ended }
     }
 

@@ -105,7 +105,10 @@ impl Engine {
         }
     }
 
-    /// Merges a received item into the store, and returns whether it was accepted.
+    /// Merges an item, the value that a node has published on a topic, into the local store, and queues the resulting
+    /// events for the application. `from` is the peer that sent it: its publisher (`direct`) or a relay.
+    ///
+    /// Returns `true` if the item was stored, so that the caller can forward it.
     fn merge_item(&mut self, from: Peer, item: &WireItem<'_>) -> bool {
         let Head { origin, topic, version } = item.head;
         let direct = from.node == origin && from.boot == version.boot;
@@ -113,7 +116,10 @@ impl Engine {
 
         match self.items.merge(item.head, item.body.0, direct, gone_for, self.now) {
             MergeResult::Accepted { notify: should_notify, ended } => {
-                self.events.extend(ended.map(|boot| Event::ItemsEnded { origin, boot }));
+                // The publisher has restarted, and the items of its previous process were dropped.
+                if let Some(boot) = ended {
+                    self.events.push(Event::ItemsEnded { origin, boot });
+                }
                 if should_notify {
                     let body = Bytes::copy_from_slice(item.body.0);
                     let Version { boot, counter, .. } = version;
@@ -230,12 +236,16 @@ impl Engine {
     }
 }
 
-/// Encodes items into a few datagram payloads, or into TCP frames if they are too large.
+/// Encodes the stored items with these keys into message payloads: datagram-sized if a few datagrams hold them all, and
+/// otherwise sized for TCP frames. `hot` marks new updates, which receivers in a large cluster forward.
+///
+/// Unknown keys are skipped. So are items beyond `MAX_FRAMES` payloads, which the next anti-entropy round delivers.
 fn pack(items: &Items, keys: &[Key], hot: bool, now: Moment) -> Vec<Vec<u8>> {
     let wire_items: Vec<WireItem<'_>> = keys
         .iter()
         .filter_map(|&(origin, topic)| {
             let entry = items.get((origin, topic))?;
+            // Say how long the publisher has been down, so that relaying an item does not delay its expiry.
             let gone_for_secs = items.gone_for(origin, now).as_secs() as u16;
             let head = Head { origin, topic, version: entry.version };
             Some(WireItem { head, gone_for_secs, body: Blob(&entry.body) })

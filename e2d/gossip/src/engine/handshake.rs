@@ -103,6 +103,11 @@ impl Engine {
         }
     }
 
+    /// Handles a handshake reply from a peer whose session is open: answers it if necessary, sends the messages that
+    /// waited for the session, and starts to exchange state if the peer is new.
+    ///
+    /// Of two processes with the same address or node ID, the one with the higher bump (generation number) wins. Each
+    /// side uses the reply to tell the other if it must raise its bump to supersede an earlier process.
     pub(super) fn receive_hello_reply(&mut self, reply: &HelloReply) {
         // If the challenge went to another address than the peer advertises, that address is an alias.
         let advertised = reply.from.peer.addr;
@@ -119,8 +124,8 @@ impl Engine {
 
         // Answer the peer's own challenge, or tell it which bump (generation number) it must exceed.
         let from = reply.from;
-        let must_exceed = self.bump_to_exceed(from);
-        let needs_reply = reply.challenge.is_some() || must_exceed.is_some();
+        let peer_must_exceed = self.bump_to_exceed(from);
+        let needs_reply = reply.challenge.is_some() || peer_must_exceed.is_some();
         if needs_reply && self.limiter.allow(self.now, (from.peer.addr, from.peer.boot)) {
             self.send_hello_reply(from, reply.challenge, None);
         }
@@ -130,11 +135,12 @@ impl Engine {
             self.transmit(from.peer.addr, Some(from.peer.boot), &payload);
         }
 
-        let is_known = self.peers.at(from.peer.addr).is_some_and(|row| row.is_live() && row.identity == from);
-        if !is_known && must_exceed.is_none() {
+        // Join a new peer through SWIM, unless it must raise its bump first. Start anti-entropy with it in either case.
+        let is_live_member = self.peers.at(from.peer.addr).is_some_and(|row| row.is_live() && row.identity == from);
+        if !is_live_member && peer_must_exceed.is_none() {
             self.announce(from);
         }
-        if !is_known {
+        if !is_live_member {
             self.sync_with(from.peer);
         }
     }

@@ -45,13 +45,19 @@ impl Engine {
         }
     }
 
+    /// Handles a decrypted packet that is addressed to this process, unless it may be a replay. `source` is the
+    /// sender's UDP address, or `None` over TCP.
+    ///
+    /// Replays are detected by the packet counter of the sender's session. [`Rejection::NoSession`] is not final: such
+    /// a packet is buffered, and can still be handled once a handshake opens the session.
     fn receive_bound(
         &mut self,
         header: &Header,
         source: Option<SocketAddr>,
         payload: Vec<u8>,
     ) -> Result<(), Rejection> {
-        match self.sessions.accept(header.node, header.boot, header.counter) {
+        let is_new_in_session = self.sessions.accept(header.node, header.boot, header.counter);
+        match is_new_in_session {
             Some(true) => return self.handle_fresh_packet(header, &payload),
             Some(false) => return Err(Rejection::Replayed),
             None => {}
@@ -60,7 +66,8 @@ impl Engine {
         // The sender has no session, and only a `HelloReply` opens one. Buffer any other packet until then.
         let Ok(Message::HelloReply(reply)) = Message::decode(&payload) else {
             self.early.buffer(header.node, header.boot, header.counter, payload);
-            if !self.early.is_about_to_confirm(header.node, header.boot, self.now) {
+            let is_handshake_pending = self.early.is_about_to_confirm(header.node, header.boot, self.now);
+            if !is_handshake_pending {
                 self.challenge_sender(header, source);
             }
             return Err(Rejection::NoSession);

@@ -99,12 +99,15 @@ impl EventLoop {
         }
     }
 
-    /// Runs until a leave command arrives or all handles are dropped.
+    /// Feeds UDP datagrams, TCP frames, commands and timers to the gossip engine, and publishes its view of the cluster
+    /// to the handles. Runs until a leave command arrives or all handles are dropped. Only a leave is announced to
+    /// peers.
     pub(super) async fn until_stopped(
         mut self,
         mut commands: mpsc::Receiver<Command>,
         mut frames: mpsc::Receiver<Bytes>,
     ) {
+        // The extra byte reveals an oversized datagram, which would otherwise be truncated unnoticed.
         let mut buffer = [0; MAX_DATAGRAM_BYTES + 1];
         loop {
             let step = tokio::select! {
@@ -130,6 +133,7 @@ impl EventLoop {
             self.update_view();
         }
 
+        // Publish the final state.
         self.is_view_stale = true;
         self.update_view();
         tracing::info!(addr = %self.engine.me().addr, "gossip stopped");
@@ -235,11 +239,14 @@ impl EventLoop {
         });
     }
 
+    /// Handles an event of the gossip engine. A peer's request goes to the application, and an answer to the caller
+    /// that awaits it. Any other event is logged, and marks the published view of the cluster for a refresh.
     fn handle_event(&mut self, event: Event) {
         self.history.record(&event);
 
         match event {
             Event::Question { from, id, body } => {
+                // Drop the request rather than let a slow application block gossip.
                 if self.requests.try_send(IncomingRequest { from, id, body }).is_err() {
                     self.counters.untaken_questions += 1;
                 }
