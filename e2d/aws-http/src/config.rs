@@ -28,6 +28,8 @@ pub struct Overrides {
 
 impl Settings {
     /// Builds the SDK configuration. Pass it through [`crate::for_service`] for each client.
+    ///
+    /// An invalid setting is logged and replaced by its default, so this never fails.
     pub async fn sdk_config(&self, overrides: Overrides) -> SdkConfig {
         for problem in self.problems() {
             tracing::warn!(reason = %Code::AwsSettingInvalid, problem, "ignoring an invalid AWS setting");
@@ -47,13 +49,15 @@ impl Settings {
         if let Some(url) = &overrides.endpoint {
             loader = loader.endpoint_url(url);
         }
+        // On a terminal, loading credentials may have to wait for the user's input.
         if std::io::stdin().is_terminal() {
             loader = loader.identity_cache(IdentityCache::lazy().load_timeout(INTERACTIVE_TIMEOUT).build());
         }
 
         let mut config = Box::pin(loader.load()).await.into_builder().service_config(self.clone());
         if self.is_isolated {
-            // The loader has read `AWS_ENDPOINT_URL`. The profile's own endpoint comes from the service configuration.
+            // Only the profile may choose endpoints, so discard the `AWS_ENDPOINT_URL` that the loader has read. The
+            // profile's endpoint comes from the service configuration.
             config.set_endpoint_url(overrides.endpoint);
         }
         let config = config.build();

@@ -204,6 +204,10 @@ impl Store for S3Store {
         })
     }
 
+    /// Returns one page of up to `limit` objects under `prefix` whose keys sort after `after`. Objects whose names are
+    /// not valid backup store keys are omitted.
+    ///
+    /// The caller continues from the page's last key, so an empty page is returned only at the end of the listing.
     fn list<'a>(
         &'a self,
         prefix: &'a Prefix,
@@ -225,29 +229,30 @@ impl Store for S3Store {
                         .max_keys(max_keys)
                         .send()
                 };
-                let listed =
+                let response =
                     self.send(list).await.map_err(|error| read_error(LIST, self.url(prefix.as_str()), error))?;
 
-                let entry = |object: &aws_sdk_s3::types::Object| {
+                let to_entry = |object: &aws_sdk_s3::types::Object| {
                     let key = object.key.as_ref()?.strip_prefix(&self.bucket.prefix)?;
                     let size_bytes = object.size.unwrap_or_default().unsigned_abs();
+                    // The stamp lets callers detect a changed object without reading it.
                     let stamp = Stamp::of(format!("{size_bytes} {:?}", object.e_tag).as_bytes());
                     Some(Entry { key: Key::new(key).ok()?, size_bytes, stamp })
                 };
-                let entries: Vec<Entry> = listed.contents().iter().filter_map(entry).collect();
-                let more = listed.is_truncated.unwrap_or_default();
+                let entries: Vec<Entry> = response.contents().iter().filter_map(to_entry).collect();
+                let more = response.is_truncated.unwrap_or_default();
                 if !more || !entries.is_empty() {
                     return Ok(Page { entries, more });
                 }
 
                 // The page is empty or has no valid backup store keys, so fetch the next one.
-                let next = listed.next_continuation_token;
-                let is_stuck = next.is_none() || next == continuation_token;
+                let next_token = response.next_continuation_token;
+                let is_stuck = next_token.is_none() || next_token == continuation_token;
                 if is_stuck {
                     let source = "truncated S3 listing has no new continuation token".into();
                     return Err(StoreError::Malformed { object: self.url(prefix.as_str()), source });
                 }
-                continuation_token = next;
+                continuation_token = next_token;
             }
         })
     }
@@ -264,16 +269,19 @@ impl Store for S3Store {
         upload::progress_timeout(bytes)
     }
 
+    /// Starts to download the byte range `span` of an object, or returns `None` if the object does not exist.
+    ///
+    /// The result has the size of the whole object, not of the range. A range past the end yields an empty body.
     fn get_stream<'a>(&'a self, key: &'a Key, span: Span) -> BoxFuture<'a, Result<Option<Download>, StoreError>> {
         Box::pin(async move {
-            let first = span.start_bytes.min(UNBOUNDED_BYTES);
+            let first_byte = span.start_bytes.min(UNBOUNDED_BYTES);
             let length = span.length_bytes.unwrap_or(UNBOUNDED_BYTES);
             // An HTTP range cannot be empty. For length 0, request one byte and read none of it.
-            let last = first.saturating_add(length.max(1) - 1);
+            let last_byte = first_byte.saturating_add(length.max(1) - 1);
 
             let get = |s3: Client| {
                 let get = s3.get_object().bucket(&self.bucket.name).key(self.full_key(key.as_str()));
-                let get = if span == Span::ALL { get } else { get.range(format!("bytes={first}-{last}")) };
+                let get = if span == Span::ALL { get } else { get.range(format!("bytes={first_byte}-{last_byte}")) };
                 // Streamed objects carry e2d's own digests. The SDK cannot validate the checksum of a multipart object,
                 // and would log that on every download.
                 let unchecked =
@@ -281,8 +289,8 @@ impl Store for S3Store {
                 get.customize().config_override(unchecked).send()
             };
 
-            let found = match self.send(get).await {
-                Ok(found) => found,
+            let response = match self.send(get).await {
+                Ok(response) => response,
                 Err(error) if is_missing(&error) => return Ok(None),
                 // The range starts at or after the end of the object.
                 Err(error) if error.code() == Some("InvalidRange") => {
@@ -292,9 +300,9 @@ impl Store for S3Store {
                 Err(error) => return Err(read_error(GET, self.url(key.as_str()), error)),
             };
 
-            let response_bytes = found.content_length.unwrap_or_default().unsigned_abs();
-            let size_bytes = found.content_range.as_deref().and_then(total_bytes).unwrap_or(response_bytes);
-            let body = Box::new(found.body.into_async_read().take(length));
+            let response_bytes = response.content_length.unwrap_or_default().unsigned_abs();
+            let size_bytes = response.content_range.as_deref().and_then(total_bytes).unwrap_or(response_bytes);
+            let body = Box::new(response.body.into_async_read().take(length));
             Ok(Some(Download { size_bytes, body }))
         })
     }

@@ -59,8 +59,13 @@ where
     classify(action, object, error, |object, source| StoreError::Ambiguous { object, source })
 }
 
+/// Converts a failed S3 request for `object` into a backup store error.
+///
+/// `iam_action` is the permission that the request needs, which the message names if access is denied. `transient`
+/// builds the error for a temporary failure. That differs between reads and writes, because a write may have taken
+/// effect.
 fn classify<E>(
-    action: &str,
+    iam_action: &str,
     object: String,
     error: SdkError<E>,
     transient: impl FnOnce(String, Box<dyn Error + Send + Sync>) -> StoreError,
@@ -68,6 +73,7 @@ fn classify<E>(
 where
     E: ProvideErrorMetadata + Error + Send + Sync + 'static,
 {
+    // There is no HTTP response. A request that the SDK never sent, as for lack of credentials, counts as denied.
     let Some(status) = status(&error) else {
         let never_sent = was_never_sent(&error);
         let source = error.into();
@@ -78,12 +84,13 @@ where
     let response = ErrorResponse { status, code: truncate(error.code()), message: truncate(error.message()) };
     let code = response.code.clone();
     let source = match (status, code.as_str()) {
-        (403, "AccessDenied" | "") => format!("the request needs {action}; {response}").into(),
+        (403, "AccessDenied" | "") => format!("the request needs {iam_action}; {response}").into(),
         (200..300, "") => format!("{response}, but the response body was incomplete or invalid").into(),
         _ => response.into(),
     };
 
     match (status, code.as_str()) {
+        // A conditional write found that the object has been created, changed or deleted.
         (412, _) | (404, "NoSuchKey") => StoreError::Conflict { object },
         (401 | 403, _) | (400, "ExpiredToken" | "InvalidToken") => StoreError::Denied { object, source },
         (507, _) | (_, "QuotaExceeded" | "XMinioStorageFull") => StoreError::Full { object, source },

@@ -21,31 +21,36 @@ const WRITE: &str = "s3:PutLifecycleConfiguration";
 /// Key prefixes, within the store, of the objects that a restore needs.
 const REQUIRED_PREFIXES: [&str; 6] = [lineage::KEY, snapshot::PREFIX, delta::PREFIX, "auth/", "keys/", "secrets/"];
 
-/// Reports the dangerous rules that remain after any update that `mode` allows.
+/// Reports the bucket's lifecycle rules that would delete backups or move them to cold storage.
+///
+/// With [`RuleMode::Manage`], it first removes the expiry rule that the earlier Go implementation of e2d created, and
+/// adds e2d's cleanup rules. A failure to read or write the rules is part of the report.
 pub(super) async fn check(store: &S3Store, mode: RuleMode) -> RuleReport {
     let prefix = store.bucket.prefix();
     let mut report = RuleReport::default();
 
     let mut rules = match read(store).await {
-        Ok(Some(found)) => found.rules.unwrap_or_default(),
+        Ok(Some(configuration)) => configuration.rules.unwrap_or_default(),
+        // The server does not implement lifecycle rules.
         Ok(None) => return report,
         Err(error) => {
             report.unreadable = Some(failure_message("read", &error, "they may expire backups. Next: `e2d doctor`"));
+            // An object's `x-amz-expiration` header can still reveal an expiry rule.
             report.dangers.extend(expiry_from_header(store).await);
             return report;
         }
     };
 
-    let remove = |rules: &[LifecycleRule]| merge::without_go_rule(rules, prefix);
-    let merge = |rules: &[LifecycleRule]| merge::with_cleanup_rules(remove(rules), prefix);
-    let needs_update = mode == RuleMode::Manage && merge(&rules) != rules;
+    let remove_go_rule = |rules: &[LifecycleRule]| merge::without_go_rule(rules, prefix);
+    let desired_rules = |rules: &[LifecycleRule]| merge::with_cleanup_rules(remove_go_rule(rules), prefix);
+    let needs_update = mode == RuleMode::Manage && desired_rules(&rules) != rules;
     if needs_update {
-        let mut updated = update(store, &merge).await;
+        let mut updated = update(store, &desired_rules).await;
         if let Err(error) = &updated {
             let fix = "if they are managed elsewhere, set `--snapshot-lifecycle check`";
             report.unwritable = Some(failure_message("update", error, fix));
             // A server that rejects the cleanup rules may still accept the removal, which matters more.
-            updated = update(store, &remove).await;
+            updated = update(store, &remove_go_rule).await;
         }
         rules = updated.unwrap_or(rules);
     }
@@ -154,9 +159,10 @@ fn overlaps(rule: &LifecycleRule, prefix: &str) -> bool {
     rule.status == ExpirationStatus::Enabled && (prefix.starts_with(scope(rule)) || scope(rule).starts_with(prefix))
 }
 
-/// Describes how a rule endangers the backups under `prefix`, if it does.
+/// Returns a warning for the operator if an S3 lifecycle rule deletes the backups under `prefix`, or moves them to a
+/// storage class that cannot be read directly. Returns `None` for a harmless rule.
 fn danger(rule: &LifecycleRule, prefix: &str) -> Option<String> {
-    // e2d never tags objects.
+    // e2d never tags objects, so a rule that filters by tag matches no backup.
     let needs_tag = rule
         .filter()
         .is_some_and(|filter| filter.tag().is_some() || filter.and().is_some_and(|and| !and.tags().is_empty()));

@@ -174,43 +174,45 @@ impl Upload {
         Ok(Self { target: Target { client, bucket, key, id, token, object }, is_finished: false })
     }
 
-    /// Uploads `first` and the rest of `source`. Returns the parts sorted by number, and their total size.
+    /// Uploads the parts of a multipart upload concurrently: `first`, which the caller has already read, and then the
+    /// rest of `source`. Returns the parts sorted by number, as S3 requires to complete the upload, and their total
+    /// size.
     async fn send(
         &self,
         first: Bytes,
         source: &mut (dyn AsyncRead + Send + Unpin),
     ) -> Result<(Vec<CompletedPart>, u64), StoreError> {
         let failed = |source| StoreError::Source { object: self.target.object.clone(), source };
-        let mut sending = JoinSet::new();
-        let mut sent = Vec::new();
+        let mut in_flight = JoinSet::new();
+        let mut completed = Vec::new();
         let mut number = 0;
         let mut size_bytes = 0;
 
-        let mut next = first;
-        while !next.is_empty() {
+        let mut next_part = first;
+        while !next_part.is_empty() {
             number += 1;
-            size_bytes += next.len() as u64;
-            sending.spawn(self.target.clone().upload_part(number, next));
+            size_bytes += next_part.len() as u64;
+            in_flight.spawn(self.target.clone().upload_part(number, next_part));
 
             // Read the next part only while an upload slot is free, which bounds memory.
-            let mut filling = pin!(read_part(source));
-            next = loop {
-                let has_capacity = sending.len() < MAX_CONCURRENT_PARTS;
+            let mut reading = pin!(read_part(source));
+            next_part = loop {
+                let has_capacity = in_flight.len() < MAX_CONCURRENT_PARTS;
                 tokio::select! {
                     biased;
                     // Report a failed part immediately, even if the source has stalled.
-                    Some(part) = sending.join_next() => sent.push(self.part_result(part)?),
-                    filled = &mut filling, if has_capacity => break filled.map_err(failed)?,
+                    Some(part) = in_flight.join_next() => completed.push(self.part_result(part)?),
+                    bytes = &mut reading, if has_capacity => break bytes.map_err(failed)?,
                 }
             };
         }
 
-        while let Some(part) = sending.join_next().await {
-            sent.push(self.part_result(part)?);
+        while let Some(part) = in_flight.join_next().await {
+            completed.push(self.part_result(part)?);
         }
 
-        sent.sort_by_key(|part| part.part_number);
-        Ok((sent, size_bytes))
+        completed.sort_by_key(|part| part.part_number);
+        Ok((completed, size_bytes))
     }
 
     fn part_result(

@@ -16,40 +16,41 @@ pub(super) fn without_go_rule(rules: &[LifecycleRule], prefix: &str) -> Vec<Life
     rules.iter().filter(|rule| !is_go_rule(rule, prefix)).cloned().collect()
 }
 
-/// Appends the missing cleanup rules. Existing ones keep their position and any edits, so a second merge changes
-/// nothing.
+/// Adds e2d's cleanup rule for each backup directory under `prefix` to a bucket's lifecycle rules. These remove
+/// noncurrent versions, delete markers and incomplete multipart uploads. A cleanup rule that already exists keeps its
+/// position and any edits, so a second merge changes nothing.
 ///
 /// Of two overlapping rules S3 applies the shorter period, so e2d's rules omit each action that another rule
-/// configures.
+/// configures. A rule with no action left is dropped.
 pub(super) fn with_cleanup_rules(mut rules: Vec<LifecycleRule>, prefix: &str) -> Vec<LifecycleRule> {
     // S3 rejects a configuration that mixes `Filter` with the legacy top-level `Prefix`.
     let is_legacy = rules.iter().any(|rule| rule.filter.is_none());
 
     for directory in ["archives/", "keys/", "segments/"] {
         let scope = format!("{prefix}{directory}");
-        let Some(mut ours) = cleanup_rule(&scope, is_legacy) else { continue };
-        let position = rules.iter().position(|rule| rule.id == ours.id);
+        let Some(mut cleanup) = cleanup_rule(&scope, is_legacy) else { continue };
+        let position = rules.iter().position(|rule| rule.id == cleanup.id);
         if let Some(position) = position {
-            ours = rules.remove(position);
+            cleanup = rules.remove(position);
         }
 
         for other in rules.iter().filter(|rule| overlaps(rule, &scope)) {
             let handles_old_versions =
                 other.noncurrent_version_expiration.is_some() || !other.noncurrent_version_transitions().is_empty();
             if handles_old_versions {
-                ours.noncurrent_version_expiration = None;
+                cleanup.noncurrent_version_expiration = None;
             }
             if other.abort_incomplete_multipart_upload.is_some() {
-                ours.abort_incomplete_multipart_upload = None;
+                cleanup.abort_incomplete_multipart_upload = None;
             }
             // The legacy format also forbids the same action on overlapping prefixes.
             if is_legacy && other.expiration.is_some() {
-                ours.expiration = None;
+                cleanup.expiration = None;
             }
         }
 
-        if has_action(&ours) {
-            rules.insert(position.unwrap_or(rules.len()), ours);
+        if has_action(&cleanup) {
+            rules.insert(position.unwrap_or(rules.len()), cleanup);
         }
     }
 
