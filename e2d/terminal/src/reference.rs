@@ -16,6 +16,8 @@ pub fn markdown(command: Command) -> String {
     page
 }
 
+/// Appends the Markdown reference of a command to `page`, followed recursively by a section for each visible
+/// subcommand. `path` is the command as typed, such as `e2d pki backup`. The caller writes this command's heading.
 fn section(page: &mut String, path: &str, command: &Command, parent: Option<&Command>) {
     if let Some(about) = command.get_long_about().or(command.get_about()) {
         paragraphs(page, &about.to_string());
@@ -31,11 +33,12 @@ fn section(page: &mut String, path: &str, command: &Command, parent: Option<&Com
     };
     table(page, "Command", children().map(link));
 
+    // A global flag is listed only under the command that defines it.
     let inherited = || parent.into_iter().flat_map(Command::get_arguments).filter(|arg| arg.is_global_set());
     let is_listed = |arg: &&Arg| !arg.is_hide_set() && inherited().all(|other| other.get_id() != arg.get_id());
     let is_shared = |arg: &&Arg| arg.is_global_set() && command.has_subcommands();
-    let (shared, own): (Vec<_>, Vec<_>) = command.get_arguments().filter(is_listed).partition(is_shared);
-    table(page, "Argument", own.into_iter().map(argument));
+    let (shared, local): (Vec<_>, Vec<_>) = command.get_arguments().filter(is_listed).partition(is_shared);
+    table(page, "Argument", local.into_iter().map(argument));
     table(page, "Flag of every subcommand", shared.into_iter().map(argument));
 
     if let Some(after) = command.get_after_long_help().or(command.get_after_help()) {
