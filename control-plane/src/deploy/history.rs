@@ -58,7 +58,8 @@ pub(crate) struct Change {
     pub(crate) restored_revision: Option<i64>,
 }
 
-/// Calls `each` with every change in the backups, oldest first.
+/// Runs `e2d keys log` on the backups, and calls `each` with every change of a Kubernetes object and every restore of
+/// the cluster, oldest first. Then prints e2d's notes on which backups it used.
 pub(crate) async fn changes(
     e2d: &E2dCli,
     since: Option<Selector>,
@@ -75,19 +76,21 @@ pub(crate) async fn changes(
         arguments.push("--deleted");
     }
 
-    let convert = |row: Row| {
+    let handle_row = |row: Row| {
         let name = row.name();
         let event = match row.event.as_str() {
             "restore" => "restored",
+            // Skip keys that are not Kubernetes objects.
             _ if name.is_none() => return Ok(()),
             "delete" => "deleted",
+            // etcd's version counts the writes since the key was created.
             _ if row.version == 1 => "created",
             _ => "changed",
         };
         each(Change { time: row.time, revision: row.revision, event, name, restored_revision: row.restored_revision })
     };
 
-    let output = e2d.keys(&arguments, convert).await?;
+    let output = e2d.keys(&arguments, handle_row).await?;
     repeat_notes(&output);
     Ok(())
 }

@@ -72,7 +72,7 @@ impl Task<'_> {
             Self::FinalSnapshot if world.is_scaled_to_zero() || plan::etcd::snapshot(world).is_some() => {
                 Ok(Step::Finish(record.clone()))
             }
-            Self::FinalSnapshot => plan::etcd::pause(world, false, false),
+            Self::FinalSnapshot => plan::etcd::pause_for_final_snapshot(world),
         }
     }
 }

@@ -107,7 +107,8 @@ fn refused(code: Code, message: String, hint: &str) -> Failure {
     Failure::with_hint(Exit::BadConfiguration, code.error(message), hint).reason(code)
 }
 
-/// Writes the archive, and returns its checksum and size.
+/// Writes a tar archive of the binaries and the embedded host files, and returns its SHA-256 in hex and its size in
+/// bytes. Owners and times are fixed, so that the same binaries always give the same checksum.
 fn archive(binaries: &[Binary], inner: impl Write) -> io::Result<(String, u64)> {
     let mut builder = tar::Builder::new(HashingWriter { inner, digest: Context::new(&SHA256), size: 0 });
     let mut append = |path: &str, mode: u32, size: u64, data: &mut dyn Read| {

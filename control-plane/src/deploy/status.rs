@@ -73,6 +73,8 @@ struct AgentStatus {
 }
 
 impl Status {
+    /// Builds the report from the observed cluster and the `record` of any roll or pause. A paused cluster whose
+    /// controllers are scaled to 0 is not checked for health.
     pub(crate) fn new(summary: Summary, world: &World, record: &Record) -> Self {
         let is_paused = record.activity(&world.groups()) == Activity::Paused;
         let is_stopped = is_paused && world.is_scaled_to_zero();
@@ -85,33 +87,36 @@ impl Status {
             problems.extend(features::problems(world));
         }
 
+        let has_ready_api_server = !world.api_versions().is_empty();
         let state = match record.pause.as_ref().map(|pause| pause.phase) {
             Some(Phase::Draining | Phase::Stopping) => "pausing",
             Some(Phase::Resuming) => "resuming",
             _ if is_stopped => "paused",
-            _ if world.api_versions().is_empty() => "unavailable",
+            _ if !has_ready_api_server => "unavailable",
             _ if record.roll.is_some() => "rolling",
             _ if problems.is_empty() => "healthy",
             _ => "degraded",
         };
 
-        let sizes = sizes_to_restore(world, &pause);
-        let agents = world.agents.iter().filter(|group| !world.is_node_group(group)).map(|group| AgentStatus {
-            name: group.name.clone(),
-            size: group.size,
-            instances: group.instances.len(),
-            size_after_resume: sizes.get(&group.name).copied(),
-        });
+        let sizes_after_resume = sizes_to_restore(world, &pause);
+        // Groups of workers outside the stack. `FeatureStatus` reports the stack's own.
+        let external_groups =
+            world.agents.iter().filter(|group| !world.is_node_group(group)).map(|group| AgentStatus {
+                name: group.name.clone(),
+                size: group.size,
+                instances: group.instances.len(),
+                size_after_resume: sizes_after_resume.get(&group.name).copied(),
+            });
 
         Self {
-            features: FeatureStatus::new(&summary.outputs, world, &sizes),
+            features: FeatureStatus::new(&summary.outputs, world, &sizes_after_resume),
             summary,
             version: version::NUMBER,
             commit: version::commit(),
             state,
             booting: !problems.is_empty() && problems.iter().all(|problem| problem.code == Code::ControllerBooting),
             controllers: world.controllers.iter().map(|controller| ControllerStatus::new(world, controller)).collect(),
-            agent_groups: agents.collect(),
+            agent_groups: external_groups.collect(),
             final_snapshot: if is_paused { pause.snapshot } else { None },
             problems,
         }
@@ -123,9 +128,19 @@ fn controller_problems(world: &World) -> Vec<Problem> {
     let is_booting = world.controllers.iter().any(|controller| is_booting(world, controller));
     let quorum = health::quorum(world).err();
     let expects_no_leader = quorum.is_some() || (is_booting && world.api_versions().is_empty());
-    let check = |one| health::controller(world, one).and_then(|()| health::e2d(one, is_booting)).err();
-    let backups = health::backups(world).err().filter(|_| !expects_no_leader);
-    quorum.into_iter().chain(world.controllers.iter().filter_map(check)).chain(backups).collect()
+
+    let mut problems: Vec<Problem> = quorum.into_iter().collect();
+    for controller in &world.controllers {
+        // While one controller boots, the others are expected to report that a peer is down.
+        let result = health::controller(world, controller).and_then(|()| health::e2d(controller, is_booting));
+        problems.extend(result.err());
+    }
+
+    // Only the etcd leader knows the state of the backups.
+    if !expects_no_leader {
+        problems.extend(health::backups(world).err());
+    }
+    problems
 }
 
 fn is_booting(world: &World, controller: &Controller) -> bool {
@@ -147,6 +162,7 @@ pub(crate) fn unfinished(world: &World, record: &Record) -> Result<(), Problem> 
 }
 
 impl ControllerStatus {
+    /// Summarizes one controller for the report. `controller.etcd` is e2d's status, or an error if e2d did not reply.
     fn new(world: &World, controller: &Controller) -> Self {
         let etcd = match (&controller.etcd, controller.state()) {
             _ if controller.instance().is_none() => "stopped",
@@ -194,6 +210,7 @@ impl ControllerStatus {
 }
 
 impl fmt::Display for Status {
+    /// Writes the text report: a header, tables of controllers and node groups, the problems, and the next command.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Summary { cluster, endpoint, stack_status, locked_by, .. } = &self.summary;
         let state = if self.booting { "booting" } else { self.state };
@@ -231,6 +248,7 @@ impl fmt::Display for Status {
             write!(f, "\n{}", agents.text())?;
         }
 
+        // Each hint is printed once. Booting is normal, and needs none.
         let mut printed_hints = BTreeSet::new();
         for Problem { code, message, hint, .. } in &self.problems {
             writeln!(f, "\n{code}: {message}")?;
@@ -242,8 +260,10 @@ impl fmt::Display for Status {
         let is_outdated = self.controllers.iter().any(|one| one.outdated) || self.features.has_outdated_workers();
         match self.state {
             "paused" => writeln!(f, "\nNext: control-plane resume"),
+            // The last `up` ran during a pause, so it has not applied the node groups' size limits.
             "healthy" if self.features.has_paused_limits => writeln!(f, "\nNext: control-plane up"),
             "healthy" if is_outdated => writeln!(f, "\nNext: control-plane roll"),
+            // A new service account issuer is activated in phases, which `up` advances.
             "healthy" if self.features.is_issuer_pending() => writeln!(f, "\nNext: control-plane up"),
             _ => Ok(()),
         }

@@ -56,10 +56,11 @@ impl Features {
     /// Checks the settings against each other and against `config`.
     pub fn check(&self, config: &Config) -> Result<(), Error> {
         count("node_groups", self.node_groups.len(), 0, MAX_NODE_GROUPS)?;
-        let mut seen = BTreeMap::new();
+        let mut names_by_logical_id = BTreeMap::new();
         for group in &self.node_groups {
             node_group(group, config)?;
-            if let Some(other) = seen.insert(id_suffix(&group.name), &group.name) {
+            // Logical IDs have no hyphens, so `gpu-1` and `gpu1` would collide.
+            if let Some(other) = names_by_logical_id.insert(id_suffix(&group.name), &group.name) {
                 let expected = format!("distinct from {other:?}, also without its hyphens");
                 require(false, "node_groups: name", &group.name, &expected)?;
             }

@@ -16,7 +16,8 @@ pub const JWKS_KEY: &str = "openid/v1/jwks";
 /// `CloudFront`'s managed policy `CachingDisabled`, with which a new key is visible at once.
 const NO_CACHING: &str = "4135ea2d-6df8-44a3-9df3-4b5a84be39ad";
 
-/// Renders the issuer's stack. Its outputs are `Bucket` and `Host`.
+/// Renders the stack of the public service account issuer: a private bucket, from which `CloudFront` serves the OIDC
+/// discovery document and the public keys. Its outputs are `Bucket` and `Host`.
 #[must_use]
 pub fn issuer_template(names: &Names, account_id: &str) -> Template {
     let description = format!("Service account issuer of cluster {} in {}", names.cluster, names.environment);
@@ -44,15 +45,20 @@ pub fn issuer_template(names: &Names, account_id: &str) -> Template {
     });
     let distribution = template.add("Distribution", "AWS::CloudFront::Distribution", properties);
 
+    // The distribution may read only the two documents, and requests without TLS are denied.
     let arn = names.arn("s3", "", &name);
-    let distributions = format!("arn:{}:cloudfront::{account_id}:distribution/", names.partition());
-    let read = allow(&["s3:GetObject"])
+    let distribution_arn_prefix = format!("arn:{}:cloudfront::{account_id}:distribution/", names.partition());
+    let allow_cloudfront = allow(&["s3:GetObject"])
         .principal(json!({"Service": "cloudfront.amazonaws.com"}))
         .on(format!("{arn}/{DISCOVERY_KEY}"))
         .on(format!("{arn}/{JWKS_KEY}"))
-        .when("StringEquals", "AWS:SourceArn", json!({"Fn::Join": ["", [distributions, distribution.reference()]]}));
-    let everything = deny(&["s3:*"]).principal("*".into()).on(format!("{arn}/*")).on(arn);
-    let policy = document(&[read, everything.when("Bool", "aws:SecureTransport", "false")]);
+        .when(
+            "StringEquals",
+            "AWS:SourceArn",
+            json!({"Fn::Join": ["", [distribution_arn_prefix, distribution.reference()]]}),
+        );
+    let deny_all = deny(&["s3:*"]).principal("*".into()).on(format!("{arn}/*")).on(arn);
+    let policy = document(&[allow_cloudfront, deny_all.when("Bool", "aws:SecureTransport", "false")]);
     template.add(
         "BucketPolicy",
         "AWS::S3::BucketPolicy",

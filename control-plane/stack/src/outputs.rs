@@ -86,6 +86,7 @@ impl Outputs {
     pub fn parse(outputs: &BTreeMap<String, String>) -> Result<Self, Error> {
         let text = |key: &str| get::<String>(outputs, key);
         let roles = ADDON_ROLES.iter().map(|role| Ok((role.addon.to_owned(), text(&format!("{}Arn", role.id))?)));
+        // The keys of one controller's outputs share a suffix, and each controller has a `Zone` output.
         let suffixes = outputs.keys().filter_map(|key| key.strip_prefix("Zone"));
 
         Ok(Self {

@@ -31,24 +31,26 @@ pub fn cluster_template_with(config: &Config, facts: &Facts, features: &Features
     let subnets = controller_subnets(config, facts)?;
     let mut stack = Builder::new(config, facts, features);
 
-    let queue = termination::add(&mut stack);
+    let termination_queue = termination::add(&mut stack);
     login_roles::add_admin(&mut stack)?;
     let bootstrap_role = login_roles::add_bootstrap(&mut stack)?;
     let worker_profile = instance_roles::add_worker(&mut stack, &bootstrap_role)?;
     instance_roles::add_advertiser(&mut stack)?;
-    let (controller_role, profile) = instance_roles::add_controller(&mut stack, &subnets)?;
+    let (controller_role, controller_profile) = instance_roles::add_controller(&mut stack, &subnets)?;
     let provider = oidc_provider::add(&mut stack);
-    addon_roles::add(&mut stack, &queue, &controller_role, provider.as_ref())?;
+    addon_roles::add(&mut stack, &termination_queue, &controller_role, provider.as_ref())?;
 
     let security = security_groups::add(&mut stack)?;
+    // Each controller has an ENI that outlives its instances, so its address is fixed.
     let interfaces: Vec<_> =
         subnets.iter().map(|subnet| interfaces::add(&mut stack, subnet, &security.groups)).collect();
     let user_data = first_boot::controller(&mut stack, &interfaces)?;
 
     // While the stack is deleted, draining workers need the API and each other.
+    // The node groups depend on these resources, so CloudFormation deletes the node groups first.
     let mut dependencies = vec![security.worker_peer_rule];
     for interface in &interfaces {
-        let launch_template = controllers::add_launch_template(&mut stack, interface, &profile, &user_data);
+        let launch_template = controllers::add_launch_template(&mut stack, interface, &controller_profile, &user_data);
         dependencies.push(controllers::add_group(&mut stack, interface, &launch_template, &security.peer_rule));
     }
     dns::add(&mut stack, &interfaces);

@@ -30,9 +30,10 @@ pub fn backups_template(config: &Config, account_id: &str) -> Template {
     }]});
     let bucket = template.add_retained("Bucket", "AWS::S3::Bucket", properties);
 
+    // Deny all requests without TLS.
     let arn = names.bucket_arn(account_id);
-    let everything = deny(&["s3:*"]).principal("*".into()).on(format!("{arn}/*")).on(arn);
-    let policy = document(&[everything.when("Bool", "aws:SecureTransport", "false")]);
+    let deny_all = deny(&["s3:*"]).principal("*".into()).on(format!("{arn}/*")).on(arn);
+    let policy = document(&[deny_all.when("Bool", "aws:SecureTransport", "false")]);
     let properties = json!({"Bucket": bucket.reference(), "PolicyDocument": policy});
     template.add_retained("BucketPolicy", "AWS::S3::BucketPolicy", properties);
 

@@ -9,17 +9,20 @@ pub(super) struct Instances {
     pub(super) workers: Vec<String>,
 }
 
-/// Returns the steps that make the restored Nodes, given as names and instance IDs, match the instances.
+/// Returns instructions for the operator after a restore, which has reset the Node objects to those of the backup.
+/// `nodes` has each restored Node's name and instance ID. The result is empty if they match the running instances.
+///
+/// An instance without a Node must reboot, because a kubelet registers only when it starts.
 pub(super) fn next_steps(nodes: &[(&str, &str)], instances: &Instances, region: &str) -> Vec<String> {
     let unregistered = |ids: &[String]| -> Vec<String> {
         ids.iter().filter(|id| nodes.iter().all(|(_, instance)| instance != id)).cloned().collect()
     };
-    let reboot = |ids: &str| format!("\n      aws ec2 reboot-instances --region {region} --instance-ids {ids}");
+    let reboot_command = |ids: &str| format!("\n      aws ec2 reboot-instances --region {region} --instance-ids {ids}");
     let mut steps = Vec::new();
 
     let controllers = unregistered(&instances.controllers);
     if !controllers.is_empty() {
-        let commands: Vec<String> = controllers.iter().map(|id| reboot(id)).collect();
+        let commands: Vec<String> = controllers.iter().map(|id| reboot_command(id)).collect();
         steps.push(format!(
             "Reboot the controllers that have no Node, so that they register and apply their RBAC. Do so one at a \
              time, and wait until `kubectl get nodes` shows each as Ready:{}",
@@ -29,7 +32,7 @@ pub(super) fn next_steps(nodes: &[(&str, &str)], instances: &Instances, region: 
 
     let workers = unregistered(&instances.workers);
     if !workers.is_empty() {
-        let command = reboot(&workers.join(" "));
+        let command = reboot_command(&workers.join(" "));
         steps.push(format!("Reboot the workers that have no Node, unless they are still starting:{command}"));
     }
 

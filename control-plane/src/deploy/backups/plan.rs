@@ -108,6 +108,10 @@ pub(super) enum Refusal {
     Ambiguous(Box<Record>),
 }
 
+/// Decides whether `restore` starts a new restore, or finishes the one of an interrupted run.
+///
+/// `selector` is the restore point on the command line, and `record` is what the interrupted run saved. Repeating a
+/// completed restore would discard all writes since, so a rerun must not be mistaken for a new request.
 pub(super) fn plan(
     selector: Option<&Selector>,
     record: Option<&Record>,
@@ -119,7 +123,7 @@ pub(super) fn plan(
         return Err(Refusal::Paused);
     }
 
-    let start = || match selector {
+    let start_new = || match selector {
         Some(selector) => Ok(Plan::Start { selector: selector.clone(), resolved: None }),
         None => Err(Refusal::NoPoint),
     };
@@ -127,17 +131,19 @@ pub(super) fn plan(
     // A different restore point replaces an unfinished restore, which may be stuck on an unusable backup.
     let is_same_restore = |record: &&Record| selector.is_none_or(|selector| *selector == record.selector);
     let Some(record) = record.filter(is_same_restore) else {
-        return start();
+        return start_new();
     };
 
     let is_recent = now.duration_since(record.confirmed_at) < RERUN_WINDOW;
     match record.stage(lineage) {
+        // Reuse the point that was confirmed, because a relative time would now select a later one.
         Stage::NotRequested if is_recent => {
             Ok(Plan::Start { selector: record.selector.clone(), resolved: Some(record.point) })
         }
-        Stage::NotRequested => start(),
+        Stage::NotRequested => start_new(),
         Stage::Restoring => Ok(Plan::Finish(record.clone())),
         Stage::Restored if is_recent => Ok(Plan::Finish(record.clone())),
+        // That restore is over. Without arguments, report its result. With the same ones, the intent is unclear.
         Stage::Restored | Stage::Superseded if selector.is_none() => Ok(Plan::Finish(record.clone())),
         Stage::Restored | Stage::Superseded => Err(Refusal::Ambiguous(Box::new(record.clone()))),
     }

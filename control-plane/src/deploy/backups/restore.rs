@@ -97,10 +97,15 @@ impl<'a, S: Site> Restore<'a, S> {
         Box::pin(self.site.locked(work)).await
     }
 
+    /// Asks e2d to restore the previewed point, and returns the saved record without waiting for the restore.
+    ///
+    /// The record is written twice: before the request, so that a rerun can finish an interrupted restore, and after
+    /// it, with a later point for undoing the restore. `lineage` is the lineage object from before the request.
     async fn request(&self, selector: Selector, lineage: &Lineage, lock: Option<&Lock>) -> Result<Record> {
         let e2d = self.site.connect().await?;
         let confirmed_at = Timestamp::now();
 
+        // Save a snapshot with which the operator can undo the restore.
         // e2d also saves a final snapshot, but no longer counts it as a backup once the new epoch is live.
         let undo = match e2d.save().await {
             Ok(id) => Selector::Snapshot(short_id(id)),
@@ -112,6 +117,7 @@ impl<'a, S: Site> Restore<'a, S> {
 
         let point = self.point;
         let epoch = lineage.epoch;
+        // Note an unfinished restore that this one overrides, so that its progress is not mistaken for ours.
         let replaces = match lineage.ending.as_ref().map(|request| request.next) {
             Some(AfterPause::Restore(source)) if source.revision != point.revision => Some(source),
             _ => None,
@@ -125,30 +131,35 @@ impl<'a, S: Site> Restore<'a, S> {
         progress::line(&format!("restoring revision {}; {}", point.revision, undo_hint::<S>(&record)));
 
         let sent_at = Timestamp::now();
-        let outcome = e2d.request_restore(&point.selector()).await;
+        let response = e2d.request_restore(&point.selector()).await;
         let returned_at = Timestamp::now();
 
         // An error does not matter if the lineage object shows that the request took effect.
-        let current = read_lineage(self.site).await?;
-        if record.stage(&current) == Stage::NotRequested {
-            outcome?;
+        let lineage_after = read_lineage(self.site).await?;
+        if record.stage(&lineage_after) == Stage::NotRequested {
+            response?;
         }
 
         // The API has accepted writes since the snapshot. A time also replays the deltas that hold them, but a time
         // in the new epoch would select the restored data.
-        let undo_at = if current.epoch == epoch { returned_at } else { sent_at };
+        let undo_at = if lineage_after.epoch == epoch { returned_at } else { sent_at };
         let record = Record { undo: Selector::At(format!("{undo_at:.3}")), ..record };
         self.site.write_record(&serde_json::to_value(&record)?).await?;
         Ok(record)
     }
 
     /// Waits until the restored cluster serves, and returns the operator's next steps.
+    ///
+    /// A timeout keeps the record, so that a rerun continues to wait. If the restore was cancelled or superseded,
+    /// clears the record and fails.
     async fn wait(&self, record: &Record, timeout: Duration) -> Result<Vec<String>> {
         let mut progress = Progress::start();
         loop {
             let cause = match Box::pin(self.poll(record)).await {
                 Ok(Some(next_steps)) => return Ok(next_steps),
+                // The restore was cancelled or superseded.
                 Ok(None) => break,
+                // It is still in progress, or its state could not be read.
                 Err(cause) => format!("{cause:#}"),
             };
 

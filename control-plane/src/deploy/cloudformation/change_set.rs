@@ -39,16 +39,18 @@ impl<'a> Proposal<'a> {
         changes
     }
 
-    async fn submit(&self, template: TemplateSource<'_>, is_new: bool) -> Result<Option<Vec<ResourceChange>>> {
+    /// Creates the change set and waits until CloudFormation has computed it, without executing it. Returns its
+    /// changes, or `None` if the stack already matches the template.
+    async fn submit(&self, template: TemplateSource<'_>, is_new_stack: bool) -> Result<Option<Vec<ResourceChange>>> {
         let Self { target, stack, name } = self;
-        target.aws.create_change_set(stack, name, is_new, template).await?;
+        target.aws.create_change_set(stack, name, is_new_stack, template).await?;
 
         let mut poll = Poll::new(Code::StackInProgress, TIMEOUT);
-        let created = Instant::now();
+        let created_at = Instant::now();
         loop {
             let state = match target.aws.change_set(stack, name).await {
                 // A new change set may not be visible yet.
-                Err(error) if error.is("ChangeSetNotFound") && created.elapsed() < PROPAGATION_TIMEOUT => {
+                Err(error) if error.is("ChangeSetNotFound") && created_at.elapsed() < PROPAGATION_TIMEOUT => {
                     ChangeSet::Pending
                 }
                 state => state?,

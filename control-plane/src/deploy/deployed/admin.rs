@@ -135,25 +135,30 @@ impl Admin {
         Ok(Client::try_from(config)?)
     }
 
+    /// Probes the controllers' API servers concurrently, and returns the private address of the first that is ready.
+    ///
+    /// This machine may be inside or outside the VPC, so both the private address and the Elastic IP are tried until
+    /// one kind has responded. If no server is ready, the error lists each failure, and how far the best probe got.
     async fn first_ready(&self, controllers: impl IntoIterator<Item = IpAddr>) -> Result<IpAddr, NotReady> {
         let mut probes = JoinSet::new();
         for controller in controllers {
             let public = self.public_address(controller);
             for address in [Some(controller), public].into_iter().flatten() {
                 let probe = readiness(self.connect(SocketAddr::new(address, self.port)));
+                // `None` if the controller has only a private address, which is then always probed.
                 let is_public = public.map(|public| public == address);
-                let probe = on_route(self.uses_public.clone(), is_public, probe);
+                let probe = probe_unless_ruled_out(self.uses_public.clone(), is_public, probe);
                 probes.spawn(async move { (controller, address, Box::pin(probe).await) });
             }
         }
 
-        let mut contact = Contact::None;
+        let mut furthest_contact = Contact::None;
         let mut reasons = Vec::new();
         while let Some(Ok((controller, address, result))) = probes.join_next().await {
             match result {
                 Some(Ok(())) => return Ok(controller),
                 Some(Err(failure)) => {
-                    contact = contact.max(failure.contact);
+                    furthest_contact = furthest_contact.max(failure.contact);
                     reasons.push(format!("{address}: {}", failure.reason));
                 }
                 // The probe was cancelled, because the other kind of address is the one that works.
@@ -162,13 +167,13 @@ impl Admin {
         }
 
         reasons.sort();
-        Err(NotReady { contact, reason: reasons.join("; ") })
+        Err(NotReady { contact: furthest_contact, reason: reasons.join("; ") })
     }
 }
 
 /// Awaits the probe of one address. Returns `None` as soon as the other kind of address is known to be the one that
 /// works. `is_public` is `None` if the controller has only one address.
-async fn on_route(
+async fn probe_unless_ruled_out(
     uses_public: watch::Sender<Option<bool>>,
     is_public: Option<bool>,
     probe: impl Future<Output = Result<(), NotReady>>,
@@ -232,18 +237,21 @@ mod tests {
     async fn a_response_on_one_route_ends_the_probes_on_the_other() {
         let route = watch::Sender::new(None);
         let (private, public) = tokio::join!(
-            on_route(route.clone(), Some(false), pending()),
-            on_route(route.clone(), Some(true), ready(failure(Contact::Responded))),
+            probe_unless_ruled_out(route.clone(), Some(false), pending()),
+            probe_unless_ruled_out(route.clone(), Some(true), ready(failure(Contact::Responded))),
         );
         assert!(private.is_none() && public.is_some());
         assert_eq!(*route.borrow(), Some(true));
-        assert!(on_route(route, None, ready(Ok(()))).await.is_some(), "a controller's only address is always probed");
+        assert!(
+            probe_unless_ruled_out(route, None, ready(Ok(()))).await.is_some(),
+            "a controller's only address is always probed"
+        );
     }
 
     #[tokio::test]
     async fn a_refusal_does_not_choose_the_route() {
         let route = watch::Sender::new(None);
-        on_route(route.clone(), Some(false), ready(failure(Contact::Refused))).await;
+        probe_unless_ruled_out(route.clone(), Some(false), ready(failure(Contact::Refused))).await;
         assert_eq!(*route.borrow(), None);
     }
 

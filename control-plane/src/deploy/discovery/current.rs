@@ -29,6 +29,8 @@ impl Current {
         Ok(Self::parse(&template.with_context(|| format!("the template of stack {} is not JSON", names.stack()))?))
     }
 
+    /// Extracts the instance types, subnets and DNS records in use from a deployed CloudFormation template. Only
+    /// literal values count: references to other resources are ignored.
     fn parse(template: &Value) -> Self {
         let mut current = Self::default();
         for (id, resource) in template["Resources"].as_object().into_iter().flatten() {

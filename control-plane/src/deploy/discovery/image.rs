@@ -33,8 +33,11 @@ pub(crate) async fn architecture(target: &Target) -> Result<Architecture> {
     })
 }
 
-/// Finds the image. Unless `update` is set, `current` is kept for as long as it is one of the candidates. Even then, a
-/// cluster on stock Debian stays on its release.
+/// Chooses the AMI. The candidates are `ami_id` if it is set, or else the images that match `ami_owner` and
+/// `ami_name_prefix`. If those have their defaults, stock Debian is the fallback in the commercial partition.
+///
+/// `current` is the ID of the deployed AMI. It is kept while it is a candidate, unless `update` is set. Otherwise, the
+/// newest image of the first search with results wins.
 pub(crate) async fn find(
     target: &Target,
     architecture: Architecture,
@@ -46,17 +49,19 @@ pub(crate) async fn find(
         Some(id) => aws.images(None, &[("image-id", id)]).await?,
         None => Vec::new(),
     };
+    // A cluster on stock Debian stays on its release, even with `update`. Any other gets the newest release.
     let Debian { version, .. } = deployed.first().and_then(release).unwrap_or(RELEASES[0]);
 
-    let baked = format!("{}*", file.ami_name_prefix);
-    let stock = format!("debian-{version}-{architecture}-*");
+    let custom_pattern = format!("{}*", file.ami_name_prefix);
+    let debian_pattern = format!("debian-{version}-{architecture}-*");
+    // Each search is an owner, and the name and value of an EC2 filter.
     let mut searches = match &file.ami_id {
         Some(id) => vec![(None, "image-id", id)],
-        None => vec![(Some(file.ami_owner.as_str()), "name", &baked)],
+        None => vec![(Some(file.ami_owner.as_str()), "name", &custom_pattern)],
     };
     let is_default = file.ami_id.is_none() && (&*file.ami_owner, &*file.ami_name_prefix) == DEFAULT_SEARCH;
     if is_default && names.partition() == "aws" {
-        searches.push((Some(DEBIAN_OWNER), "name", &stock));
+        searches.push((Some(DEBIAN_OWNER), "name", &debian_pattern));
     }
 
     let mut results = Vec::new();

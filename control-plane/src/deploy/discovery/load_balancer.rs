@@ -12,43 +12,48 @@ use std::collections::{BTreeMap, BTreeSet};
 /// An Application Load Balancer requires subnets in at least this many zones.
 const MIN_ZONES: usize = 2;
 
-/// Returns one subnet per zone, sorted by zone. A load balancer sends no requests to workers in other zones.
+/// Chooses the load balancer's subnets, one per zone and sorted by zone: those in `subnet_ids`, or else the most
+/// suitable ones of the VPC.
+///
+/// Fails unless they span at least two zones, and all zones of the `workers` subnets: a load balancer sends no requests
+/// to other zones.
 pub(super) fn subnets(
     settings: &LoadBalancer,
     placement: &Placement,
     workers: &[Subnet],
     current: &Current,
 ) -> Result<Vec<Subnet>, Coded> {
-    let is_public = settings.scheme == Scheme::InternetFacing;
-    let is_current = |subnet: &Subnet| current.has_load_balancer_in(&subnet.id, settings.scheme);
-    let is_usable = |subnet: &&Subnet| subnet.public || !is_public || is_current(subnet);
+    let is_internet_facing = settings.scheme == Scheme::InternetFacing;
+    let is_in_use = |subnet: &Subnet| current.has_load_balancer_in(&subnet.id, settings.scheme);
+    // An internet-facing load balancer needs public subnets, but may stay in those that it already uses.
+    let is_usable = |subnet: &&Subnet| subnet.public || !is_internet_facing || is_in_use(subnet);
 
-    let (mut chosen, shortage) = if settings.subnet_ids.is_empty() {
+    let (mut chosen, error_prefix) = if settings.subnet_ids.is_empty() {
         let mut ranked: Vec<&Subnet> = placement.all.iter().filter(is_usable).collect();
         ranked.sort_by_key(|&subnet| {
-            let is_tagged = is_public && placement.for_load_balancers.contains(&subnet.id);
+            let is_tagged = is_internet_facing && placement.for_load_balancers.contains(&subnet.id);
             let has_workers = workers.contains(subnet);
-            let matches_scheme = subnet.public == is_public;
+            let matches_scheme = subnet.public == is_internet_facing;
             // In order of importance. `false` sorts first.
-            (!is_current(subnet), !has_workers, !matches_scheme, !is_tagged, &subnet.id)
+            (!is_in_use(subnet), !has_workers, !matches_scheme, !is_tagged, &subnet.id)
         });
 
-        let shortage = if is_public { "the VPC has no public subnet" } else { "the VPC has no subnet" };
-        (one_per_zone(ranked, workers), shortage)
+        let error_prefix = if is_internet_facing { "the VPC has no public subnet" } else { "the VPC has no subnet" };
+        (one_per_zone(ranked, workers), error_prefix)
     } else {
         let listed = listed(&settings.subnet_ids, placement)?;
         if let Some(subnet) = listed.iter().find(|subnet| !is_usable(subnet)) {
-            return Err(unusable(&format!("{} has no route to an internet gateway", subnet.id), is_public));
+            return Err(unusable(&format!("{} has no route to an internet gateway", subnet.id), is_internet_facing));
         }
         (listed, "no subnet is listed")
     };
 
     let is_served = |worker: &&Subnet| chosen.iter().any(|subnet| subnet.zone == worker.zone);
     if let Some(worker) = workers.iter().find(|worker| !is_served(worker)) {
-        return Err(unusable(&format!("{shortage} in {}, where workers run", worker.zone), is_public));
+        return Err(unusable(&format!("{error_prefix} in {}, where workers run", worker.zone), is_internet_facing));
     }
     if chosen.len() < MIN_ZONES {
-        return Err(unusable(&format!("{shortage} in a second availability zone"), is_public));
+        return Err(unusable(&format!("{error_prefix} in a second availability zone"), is_internet_facing));
     }
 
     chosen.sort_by_key(|&subnet| &subnet.zone);

@@ -72,7 +72,9 @@ async fn find_security_groups(Target { aws, names, .. }: &Target, vpc: &str) -> 
     Ok(ids)
 }
 
-async fn find_vpc(target: &Target, current: Option<&Outputs>) -> Result<Vpc> {
+/// Finds the cluster's VPC by the first of these that is available: `vpc_id`, the first of `subnet_ids`, the deployed
+/// stack's outputs, or the environment's tags. Fails unless exactly one VPC matches.
+async fn find_vpc(target: &Target, deployed: Option<&Outputs>) -> Result<Vpc> {
     let Target { aws, file, names, account, .. } = target;
     let location = format!("in account {account}, {}", names.region);
 
@@ -90,7 +92,7 @@ async fn find_vpc(target: &Target, current: Option<&Outputs>) -> Result<Vpc> {
             let subnet = aws.subnets(&[("subnet-id", id)]).await?.pop();
             Some(subnet.ok_or_else(|| not_found(format!("subnet {id} does not exist {location}")))?.vpc_id)
         }
-        (None, None) => current.map(|outputs| outputs.vpc_id.clone()),
+        (None, None) => deployed.map(|outputs| outputs.vpc_id.clone()),
     };
 
     let [service, environment] = ["service", "sysenv"].map(|name| format!("tag:{}", names.tag(name)));
@@ -99,10 +101,10 @@ async fn find_vpc(target: &Target, current: Option<&Outputs>) -> Result<Vpc> {
         None => vec![(service.as_str(), "VPC"), (environment.as_str(), names.environment.as_str())],
     };
 
-    let found = aws.vpcs(&filters).await?;
-    let [vpc] = <[Vpc; 1]>::try_from(found).map_err(|found| {
+    let vpcs = aws.vpcs(&filters).await?;
+    let [vpc] = <[Vpc; 1]>::try_from(vpcs).map_err(|vpcs| {
         let filters: Vec<String> = filters.iter().map(|(name, value)| format!("{name}={value}")).collect();
-        not_found(format!("expected one VPC with {} {location}; found {}", filters.join(" and "), found.len()))
+        not_found(format!("expected one VPC with {} {location}; found {}", filters.join(" and "), vpcs.len()))
     })?;
     Ok(vpc)
 }

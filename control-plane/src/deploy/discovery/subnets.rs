@@ -47,8 +47,14 @@ impl Placement {
 }
 
 impl Layout<'_> {
+    /// Decides which of the VPC's subnets machines, Pods and load balancers may use.
+    ///
+    /// The arguments are the cluster file's lists. An empty list selects subnets by their role tag, `private` or
+    /// `pods`, and machines then also keep the subnets of existing controllers. Fails if a listed subnet does not
+    /// exist, or if there is none for the controllers.
     pub(super) fn assign(mut self, subnet_ids: &[String], pod_subnet_ids: &[String]) -> Result<Placement, Coded> {
         // The order in which the stack picks a zone's controller subnet, so that Pods default to the same one.
+        // Subnets in use come first, then private ones.
         let mut subnets = std::mem::take(&mut self.subnets);
         subnets.sort_by_key(|one| (!self.in_use.contains(&one.id), self.is_public(one), one.id.clone()));
         self.subnets = subnets;
@@ -68,7 +74,7 @@ impl Layout<'_> {
             pod_subnets.entry(subnet.zone.clone()).or_insert_with(|| subnet.id.clone());
         }
 
-        let candidate = |subnet: &Subnet| Candidate {
+        let to_candidate = |subnet: &Subnet| Candidate {
             id: subnet.id.clone(),
             zone: subnet.zone.clone(),
             public: self.is_public(subnet),
@@ -82,9 +88,9 @@ impl Layout<'_> {
         let tagged = self.subnets.iter().filter(|subnet| self.role(subnet).is_some());
 
         Ok(Placement {
-            all: self.subnets.iter().map(candidate).collect(),
+            all: self.subnets.iter().map(to_candidate).collect(),
             for_load_balancers: for_load_balancers.map(|subnet| subnet.id.clone()).collect(),
-            candidates: controllers.iter().copied().map(candidate).collect(),
+            candidates: controllers.iter().copied().map(to_candidate).collect(),
             in_use: self.in_use.clone(),
             isolated: isolated.map(|subnet| subnet.id.clone()).collect(),
             pod_subnets,

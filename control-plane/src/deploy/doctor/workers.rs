@@ -11,7 +11,8 @@ use std::collections::BTreeSet;
 
 const NO_NODE_GROUPS: Skipped = Skipped("the cluster has no node groups");
 
-/// Compares the node groups with the cluster file.
+/// Checks that the deployed node groups match the cluster file, can scale, have their termination hook, and run no
+/// outdated workers. Fails at the first problem. Without node groups, the error marks the check as skipped.
 pub(super) async fn node_groups(target: &Target, world: &World, record: &Record) -> Result<()> {
     let in_file: BTreeSet<&String> = target.cluster.node_groups.iter().map(|one| &one.name).collect();
     let deployed: BTreeSet<&String> = world.node_groups.iter().map(|one| &one.name).collect();
@@ -20,10 +21,11 @@ pub(super) async fn node_groups(target: &Target, world: &World, record: &Record)
     ensure!(!deployed.is_empty(), NO_NODE_GROUPS);
 
     // `pause` and `roll` change the size limits while they run.
-    let has_own_limits = record.pause.is_none() && record.roll.is_none();
+    let limits_may_differ = record.pause.is_some() || record.roll.is_some();
     for wanted in &target.cluster.node_groups {
         let Some(node_group) = world.node_groups.iter().find(|one| one.name == wanted.name) else { continue };
         let group = world.group_of(node_group)?;
+        // Fails if the Launch or Terminate process is suspended.
         health::scaling(group)?;
 
         let name = &group.name;
@@ -32,7 +34,7 @@ pub(super) async fn node_groups(target: &Target, world: &World, record: &Record)
         let max = wanted.max_size.into();
         let limits_match = (size.min, size.max) == (min, max);
         require(
-            !has_own_limits || limits_match,
+            limits_may_differ || limits_match,
             format!("group {name} has size {size}, but the cluster file has min {min}, max {max}"),
             "run `control-plane up`; if that changes nothing, the group was resized by hand",
         )?;

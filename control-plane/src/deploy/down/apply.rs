@@ -35,6 +35,7 @@ impl Teardown<'_> {
         Ok(())
     }
 
+    /// Performs one action of `down`. Those that write the operation record fail without the operation lock.
     async fn apply(&self, action: Action) -> Result<()> {
         let Target { aws, names, .. } = self.target;
 

@@ -11,7 +11,8 @@ use std::time::Duration;
 
 const LOAD_BALANCER: &str = "AWS::ElasticLoadBalancingV2::LoadBalancer";
 
-/// Waits for stack operations in progress, then reads the account.
+/// Reads what exists of the cluster, so that `down` can plan its deletion. Waits up to `timeout` for each stack that
+/// has an operation in progress.
 pub(super) async fn observe(target: &Target, timeout: Duration) -> Result<Observed> {
     let Target { aws, names, account, .. } = target;
     let mut observed = Observed { bucket: target.bucket(), ..Observed::default() };
@@ -21,6 +22,7 @@ pub(super) async fn observe(target: &Target, timeout: Duration) -> Result<Observ
     }
     observed.issuer = StackClient::new(target, Layer::Issuer, timeout).wait_until_settled().await?;
 
+    // A bucket of that name is left alone unless it belongs to the backups stack.
     let stack_has_bucket = observed.output(Layer::Backups, "Bucket") == Some(&observed.bucket);
     observed.has_bucket = stack_has_bucket && aws.bucket_exists(&observed.bucket, account).await?;
     if observed.has_bucket {
@@ -28,15 +30,18 @@ pub(super) async fn observe(target: &Target, timeout: Duration) -> Result<Observ
         observed.record = target.operations().read().await?.record;
     }
 
+    // The Parameter Store entries: stack outputs, and checksums of Kubernetes releases.
     observed.published = outputs::disposable(target).await?;
     observed.releases = aws.parameters(&format!("{}/releases", names.secrets_path())).await?.into_keys().collect();
 
+    // A draft is a stack whose first change set was never executed.
     let has_resources =
         !matches!(StackState::of(observed.stack(Layer::Controllers)), StackState::Absent | StackState::Draft);
     if has_resources {
         let resources = aws.stack_resources(&names.stack()).await?;
         let (workers, others): (Vec<_>, Vec<_>) =
             resources.iter().cloned().partition(|one| is_node_group(&one.logical_id));
+        // The Auto Scaling groups that are not node groups are the controllers'.
         observed.groups = aws.groups(&physical_ids(&others, GROUP)).await?;
         observed.node_groups = aws.groups(&physical_ids(&workers, GROUP)).await?;
         observed.interfaces = unmanaged_interfaces(aws, &resources).await?;

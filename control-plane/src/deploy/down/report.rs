@@ -27,7 +27,7 @@ pub(super) fn describe(target: &Target, action: Action) -> String {
     }
 }
 
-/// Lists the cluster's remaining resources, one per line.
+/// Lists what is left in the account after `down`, one item per line, for the operator.
 pub(super) async fn remaining(target: &Target) -> Result<String> {
     let Target { aws, names, account, .. } = target;
     let mut lines = Vec::new();
@@ -36,6 +36,8 @@ pub(super) async fn remaining(target: &Target) -> Result<String> {
         lines.push(format!("Kept service account issuer: stack {}", issuer.name));
     }
 
+    // The KMS key is deleted after the backups and secrets that it encrypts, so its stack is taken as the sign that all
+    // three were kept.
     if aws.stack(&names.key_stack()).await?.is_some() {
         lines.push(format!("Kept backups: {}", names.backup_url(account)));
         lines.push(format!("Kept secrets: ssm:{}", names.secrets_path()));
@@ -50,6 +52,7 @@ pub(super) async fn remaining(target: &Target) -> Result<String> {
         let url = names.replica(&replica.region).backup_url(account);
         lines.push(format!("Not deleted: replica {url}; `control-plane down --replica-only` deletes it."));
     }
+    // Groups of workers that were created outside the cluster's stack.
     for group in aws.groups_tagged(&names.agent_tags()).await? {
         lines.push(format!("Not deleted: node group {} (instances: {})", group.name, group.instances.len()));
     }

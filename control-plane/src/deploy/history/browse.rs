@@ -45,6 +45,8 @@ pub(crate) struct Browser {
 }
 
 impl Browser {
+    /// Restores the backups at `point` into a temporary directory, and serves them with a local etcd and a read-only
+    /// kube-apiserver. Returns once that is ready. The live cluster is not changed.
     pub(crate) async fn start(site: &impl Site, point: &Selector, bin_dirs: &[Utf8PathBuf]) -> Result<Self> {
         let bin_dirs = [bin_dirs, &site.bin_dirs()?].concat();
         let etcd = find(&bin_dirs, "etcd")?;
@@ -65,13 +67,15 @@ impl Browser {
         // Aggregated APIs are unreachable, and would make kubectl's discovery fail. The built-in ones register again.
         let api_services = Name::global(API_SERVICES, "").key();
         let prefix = Some(DeleteOptions::new().with_prefix());
+        // The deletion is retried until it succeeds, so it also waits for etcd to start.
         browser
             .wait("etcd", async || Ok(client.raw().kv_client().delete(api_services.as_str(), prefix.clone()).await?))
             .await?;
 
+        // Let the kernel pick a free port.
         let port = std::net::TcpListener::bind("127.0.0.1:0")?.local_addr()?.port();
-        let encryption = browser.path.join("encryption.yaml");
-        fs_err::write(&encryption, encryption_configuration(&site.secrets().await?.get(ENCRYPTION_KEYS)))?;
+        let encryption_config = browser.path.join("encryption.yaml");
+        fs_err::write(&encryption_config, encryption_configuration(&site.secrets().await?.get(ENCRYPTION_KEYS)))?;
         browser.configure(port)?;
         browser.spawn("kube-apiserver", &api_server, &format!("{API_SERVER_FLAGS} --secure-port={port}"))?;
 
@@ -84,7 +88,7 @@ impl Browser {
         browser.wait("kube-apiserver", is_ready).await?;
 
         // If this process is killed, the directory remains, and must not hold the key to the Secrets.
-        fs_err::remove_file(encryption)?;
+        fs_err::remove_file(encryption_config)?;
         Ok(browser)
     }
 

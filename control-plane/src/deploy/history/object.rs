@@ -106,6 +106,8 @@ impl Object {
     }
 }
 
+/// Decodes the metadata of an object that the API server stored as protobuf, and the details that an undo needs for its
+/// resource type. `envelope` is the `runtime.Unknown` message around it. Absent fields read as empty.
 fn from_protobuf(name: &Name, envelope: Message<'_>) -> Object {
     // The field numbers are those of Kubernetes' `generated.proto` files.
     let type_meta = envelope.get(1);
@@ -116,13 +118,16 @@ fn from_protobuf(name: &Name, envelope: Message<'_>) -> Object {
     let details = match name.resource.as_str() {
         "services" => service(spec),
         "persistentvolumes" => volume(spec),
+        // Field 3 is `volumeName`, which is empty until the claim is bound.
         "persistentvolumeclaims" if !spec.get(3).0.is_empty() => {
             Details::BoundClaim { volume: Name::global("persistentvolumes", &spec.get(3).text()) }
         }
         "statefulsets" => stateful_set(spec),
         "jobs" => {
             let is_final = |condition: Message<'_>| {
-                matches!((condition.get(1).0, condition.get(2).0), (b"Complete" | b"Failed", b"True"))
+                let condition_type = condition.get(1).0;
+                let condition_status = condition.get(2).0;
+                matches!((condition_type, condition_status), (b"Complete" | b"Failed", b"True"))
             };
             let status = body.get(3);
             let has_finished = status.all(1).any(is_final);
@@ -141,7 +146,9 @@ fn from_protobuf(name: &Name, envelope: Message<'_>) -> Object {
         kind: type_meta.get(2).text(),
         uid: metadata.get(5).text(),
         created: timestamp(metadata.get(8)),
+        // The UID of each of `ownerReferences`.
         owners: metadata.all(13).map(|owner| owner.get(4).text()).collect(),
+        // Field 9 is `deletionTimestamp`.
         is_terminating: metadata.has(9),
         details,
         ..Object::default()
@@ -182,11 +189,16 @@ fn volume(spec: Message<'_>) -> Details {
     Details::Volume { claim, is_retained: reclaim_policy.0 == b"Retain", disk: csi.chain(ebs).next() }
 }
 
+/// Decodes the metadata of an object that the API server stored as JSON, such as a custom resource, and the details
+/// that an undo needs for its resource type. `plain` is the decrypted value.
 fn from_json(name: &Name, plain: &[u8]) -> Result<Object> {
     // The parser's error could quote a Secret.
     let json: Value = serde_json::from_slice(plain).ok().context("it is stored neither as protobuf nor as JSON")?;
-    let needs_details = ["services", "persistentvolumes", "persistentvolumeclaims"].contains(&name.resource.as_str());
-    ensure!(!needs_details, "it is not stored as protobuf");
+
+    // An undo must check the addresses, ports and disks of these, which only the protobuf decoder extracts.
+    let requires_protobuf =
+        ["services", "persistentvolumes", "persistentvolumeclaims"].contains(&name.resource.as_str());
+    ensure!(!requires_protobuf, "it is not stored as protobuf");
 
     let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
     let items = |path: &str| json.pointer(path).and_then(Value::as_array).into_iter().flatten();

@@ -7,6 +7,7 @@ use anyhow::Result;
 use control_plane_stack::WORKER_TERMINATION_HOOK;
 use std::time::Duration;
 
+/// Performs one action of a roll, pause or resume. `timeout` limits the two that wait: a drain and a stack update.
 pub(super) async fn apply(clients: &Clients, action: &Action, timeout: Duration) -> Result<()> {
     let Clients { deployed, admin, e2d, .. } = clients;
     let aws = &deployed.target.aws;
@@ -36,11 +37,13 @@ pub(super) async fn apply(clients: &Clients, action: &Action, timeout: Duration)
                 aws.complete_lifecycle_hook(group, WORKER_TERMINATION_HOOK, instance).await?;
             }
         }
+        // Updates the stack to unpin the launch template versions, then refreshes the cached node groups.
         Action::ReleaseNodeGroups => {
             let released = Box::pin(node_groups::release(&deployed.target, timeout)).await?;
             *clients.node_groups.lock().await = released;
         }
 
+        // `through` is the controller whose e2d gets the request. It applies to the whole cluster.
         Action::PauseEtcd { through, force, dry_run } => e2d.pause(*through, *force, *dry_run).await?,
         Action::ResumeEtcd { through } => e2d.resume(*through).await?,
     }

@@ -17,24 +17,30 @@ const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// How long deleted Pods may take to stop. A finalizer can keep one forever.
 const DELETE_TIMEOUT: Duration = Duration::from_mins(5);
 
+/// Cordons the Nodes, then evicts or deletes their Pods and waits until they are gone. Static, finished and `DaemonSet`
+/// Pods are ignored.
+///
+/// If Pods remain, `Removal::Evict` fails after `timeout`. `Removal::Delete` instead succeeds with a note, after at
+/// most [`DELETE_TIMEOUT`]. The Nodes stay cordoned either way.
 pub(super) async fn drain(client: &Client, nodes: &[String], removal: Removal, timeout: Duration) -> Result<()> {
     for node in nodes {
         nodes::set_cordon(client, node, true).await?;
     }
 
     let mut pods = list(client, nodes).await?;
-    // A Pod that tolerates the cordon can be recreated on the same Node forever.
-    let initial: BTreeSet<_> = pods.iter().map(Pod::uid).collect();
+    // Wait only for these: a Pod that tolerates the cordon can be recreated on the same Node forever.
+    let initial_uids: BTreeSet<_> = pods.iter().map(Pod::uid).collect();
 
     let mut progress = Progress::start();
     while !pods.is_empty() {
-        let mut left = Vec::new();
+        // Ask again in every round, because a disruption budget may have refused the last eviction.
+        let mut remaining = Vec::new();
         for pod in &pods {
             let state = remove(client, pod, removal).await?;
-            left.push(format!("{}/{} ({state})", pod.namespace().unwrap_or_default(), pod.name_any()));
+            remaining.push(format!("{}/{} ({state})", pod.namespace().unwrap_or_default(), pod.name_any()));
         }
 
-        let message = format!("waiting for Pod {}", summarize(&left));
+        let message = format!("waiting for Pod {}", summarize(&remaining));
         let may_leave_pods = removal == Removal::Delete && progress.elapsed() >= timeout.min(DELETE_TIMEOUT);
         if may_leave_pods {
             output::note(&format!("{}: continuing without {message}", Code::DrainPending));
@@ -51,7 +57,7 @@ pub(super) async fn drain(client: &Client, nodes: &[String], removal: Removal, t
         progress.report(Code::DrainPending, &message);
         tokio::time::sleep(POLL_INTERVAL).await;
         pods = list(client, nodes).await?;
-        pods.retain(|pod| initial.contains(&pod.uid()));
+        pods.retain(|pod| initial_uids.contains(&pod.uid()));
     }
 
     Ok(())

@@ -43,9 +43,14 @@ impl<'a> Driver<'a> {
         Self { clients, lock, timeout, soak, applied: Vec::new(), healthy_since: None, paused_through: None }
     }
 
+    /// Repeats observe, plan and apply until `plan` finishes, and reports what it is waiting for.
+    ///
+    /// Fails if `plan` refuses, on an error that a retry cannot fix, or if it is blocked and has not advanced within
+    /// the timeout.
     pub(super) async fn run(mut self, plan: impl Fn(&World, &Record, &[Action]) -> Plan) -> Result<()> {
         let mut progress = Progress::start();
         loop {
+            // `retry` turns a transient error into `Blocked`.
             let outcome = Box::pin(self.step(&plan)).await.or_else(retry)?;
             match outcome {
                 Outcome::Finished => return Ok(()),
@@ -76,15 +81,20 @@ impl<'a> Driver<'a> {
         }
     }
 
+    /// Observes the cluster once, asks `plan` for the next step, and performs it: applies an action, or saves the
+    /// operation record. An `Err` from `plan` is only a reason to wait, while `Refuse` and `Abort` fail the command.
+    ///
+    /// `Soak` saves its record only once `plan` has returned it without interruption for the whole soak period.
     async fn step(&mut self, plan: &impl Fn(&World, &Record, &[Action]) -> Plan) -> Result<Outcome> {
         // Any outcome but `Soaking` restarts the soak period.
         let healthy_since = self.healthy_since.take();
         let observed_at = Timestamp::now();
         let world = self.clients.observe().await?;
 
-        if etcd::snapshot(&world).is_some()
-            && let Some(controller) = self.paused_through.take()
-        {
+        // If this run paused etcd, wait once for the backup replica to copy the final snapshot, before the next steps
+        // terminate the controllers.
+        let has_final_snapshot = etcd::snapshot(&world).is_some();
+        if has_final_snapshot && let Some(controller) = self.paused_through.take() {
             if let Err(error) = self.clients.e2d.wait_for_replica(controller).await {
                 progress::line(&format!("warning: a backup replica may lack the final snapshot: {error:#}"));
             }

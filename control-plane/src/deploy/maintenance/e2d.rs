@@ -172,6 +172,8 @@ fn rejected(status: &tonic::Status) -> anyhow::Error {
     anyhow!("e2d request failed: {}", status.message())
 }
 
+/// Reduces one e2d node's status reply to what the planners and health checks need. The state combines the cluster-wide
+/// state in the lineage object with whether this member serves clients as a voter.
 fn summarize(reply: &StatusReply) -> Etcd {
     let lineage = reply.lineage.clone().unwrap_or_default();
     let health = reply.health.clone().unwrap_or_default();

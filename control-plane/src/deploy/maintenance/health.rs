@@ -12,9 +12,13 @@ const NO_QUORUM: [&str; 2] = ["QuorumLost", "QuorumPending"];
 /// e2d's reason code for members with different backup settings. e2d reports it only if nothing else is wrong.
 const SETTINGS_DIFFER: &str = "BackupSettingsDiffer";
 
-/// Checks that a controller is a serving voter with a ready API server and Node.
+/// Checks that a controller has an instance, a serving etcd voter, a ready API server and a Ready Node, in that order.
+///
+/// Returns the first problem. For a recently launched instance that is still starting, that is `ControllerBooting` with
+/// the boot `stage`. Otherwise it is a failure with its `cause`.
 pub(crate) fn controller(world: &World, controller: &Controller) -> Result<(), Problem> {
     let node = world.node_of(controller);
+    // `control-plane boot` gives the Node its role label once all components are ready.
     let has_booted = node.is_some_and(|node| node.is_controller);
     let fail = |stage: &str, cause: &str| {
         let problem = not_ready(controller, cause);

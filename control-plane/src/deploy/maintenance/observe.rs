@@ -85,28 +85,36 @@ impl Clients {
         Ok(())
     }
 
+    /// Reads each controller's Auto Scaling group, ENI and instance from AWS. `api`, `etcd` and `launch_failure` are
+    /// placeholders, which [`Self::probe`] fills in.
+    ///
+    /// Fails if a group or ENI was deleted. A lookup that EC2 cannot answer, as in a zone outage, is recorded in
+    /// `lookup_failure` instead.
     async fn describe_controllers(&self) -> Result<Vec<Controller>> {
         let aws = &self.deployed.target.aws;
         let slots = &self.deployed.outputs.controllers;
-        let (names, ids): (Vec<_>, Vec<_>) =
+        let (group_names, interface_ids): (Vec<_>, Vec<_>) =
             slots.iter().map(|slot| (slot.group.clone(), slot.network_interface_id.clone())).unzip();
 
-        let groups = aws.groups(&names).await?;
+        let groups = aws.groups(&group_names).await?;
         let instances: Vec<String> = groups.iter().filter_map(|group| Some(group.active()?.id.clone())).collect();
-        let (interfaces, launches) = tokio::try_join!(aws.lookup_interfaces(&ids), aws.lookup_launches(&instances))?;
+        let (interfaces, launches) =
+            tokio::try_join!(aws.lookup_interfaces(&interface_ids), aws.lookup_launches(&instances))?;
 
-        let missing = |resource: &str| {
+        let deleted_error = |resource: &str| {
             Code::StackResourceMissing
                 .error(format!("{resource} of stack {} no longer exists", self.deployed.stack.name))
                 .hint("recreate the stack with `control-plane down` and `control-plane up`, which restores the backups")
         };
         let describe = |slot: &control_plane_stack::Controller| {
-            let group = groups.iter().find(|group| group.name == slot.group).ok_or_else(|| missing(&slot.group))?;
+            let group =
+                groups.iter().find(|group| group.name == slot.group).ok_or_else(|| deleted_error(&slot.group))?;
 
             // An ENI whose lookup failed gets a placeholder, so that it is not reported as deleted.
             let id = &slot.network_interface_id;
-            let unknown = interfaces.unresolved.get(id).map(|_| Interface { id: id.clone(), ..Interface::default() });
-            let interface = interfaces.found.iter().find(|interface| interface.id == *id).cloned().or(unknown);
+            let placeholder =
+                interfaces.unresolved.get(id).map(|_| Interface { id: id.clone(), ..Interface::default() });
+            let interface = interfaces.found.iter().find(|interface| interface.id == *id).cloned().or(placeholder);
             let failure = interfaces.unresolved.get(id).or_else(|| launches.unresolved.get(&group.active()?.id));
 
             let instance = group.active();
@@ -115,7 +123,7 @@ impl Clients {
                 zone: slot.zone.clone(),
                 address: slot.address,
                 group: group.clone(),
-                interface: interface.ok_or_else(|| missing(id))?,
+                interface: interface.ok_or_else(|| deleted_error(id))?,
                 launch: launch.cloned(),
                 is_new: instance.is_some_and(|one| is_new(&launches, &one.id)),
                 lookup_failure: failure.map(ToString::to_string),

@@ -46,20 +46,25 @@ struct IssuerStatus {
 
 /// Lists the problems of the workers. Booting workers are ignored, or every scale-out would degrade the cluster.
 pub(super) fn problems(world: &World) -> Vec<Problem> {
-    let unreadable = health::targets(world).err();
-    let check = |worker: Worker<'_>| {
-        if unreadable.is_some() { health::worker_node(&worker).err() } else { health::worker(world, &worker).err() }
-    };
-    health::launch_failures(world)
-        .chain(health::booted_workers(world).filter_map(check))
-        .chain(unreadable.clone())
-        .collect()
+    let load_balancer_error = health::targets(world).err();
+    let mut problems: Vec<Problem> = health::launch_failures(world).collect();
+
+    for worker in health::booted_workers(world) {
+        // If the target health cannot be read, check only the Node, so that the error is not repeated for each worker.
+        let result =
+            if load_balancer_error.is_some() { health::worker_node(&worker) } else { health::worker(world, &worker) };
+        problems.extend(result.err());
+    }
+
+    problems.extend(load_balancer_error);
+    problems
 }
 
 impl FeatureStatus {
-    /// `sizes` are those that `resume` would restore, by Auto Scaling group.
+    /// Summarizes the node groups, the load balancer and the service account issuer. A count of Nodes or targets that
+    /// could not be read is `None`, not 0. `sizes` are those that `resume` would restore, by Auto Scaling group.
     pub(super) fn new(outputs: &FeatureOutputs, world: &World, sizes: &BTreeMap<String, Size>) -> Self {
-        let node_group = |node_group: &NodeGroup| {
+        let group_status = |node_group: &NodeGroup| {
             let workers = world.workers_of(node_group);
             let ready = match &world.nodes {
                 Ok(_) => Some(workers.iter().filter_map(Worker::ready_node).count()),
@@ -79,7 +84,7 @@ impl FeatureStatus {
 
         let targets = health::targets(world).ok().flatten();
         Self {
-            node_groups: world.node_groups.iter().map(node_group).collect(),
+            node_groups: world.node_groups.iter().map(group_status).collect(),
             load_balancer: outputs.load_balancer.as_ref().map(|load_balancer| LoadBalancerStatus {
                 url: load_balancer.url.clone(),
                 targets: targets.map(BTreeMap::len),

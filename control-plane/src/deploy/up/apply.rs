@@ -23,7 +23,8 @@ use std::time::Duration;
 /// How long an eventually consistent API may take to show a change.
 const PROPAGATION_TIMEOUT: Duration = Duration::from_mins(5);
 
-/// Performs one action. Only the creation of the bucket, which holds the lock, runs without it.
+/// Announces and performs one action of `up`. `lock` is the operation lock. It is stored in the backup bucket, so it is
+/// `None` while that bucket is being created.
 pub(super) async fn apply(request: &Request, desired: &Desired, lock: Option<&Lock>, action: &Action) -> Result<()> {
     let target = &request.target;
     let lock = || lock.context("the operation lock is not held");
@@ -37,6 +38,8 @@ pub(super) async fn apply(request: &Request, desired: &Desired, lock: Option<&Lo
             Box::pin(wait_until_visible(target, layer)).await
         }
         Action::UpdateStack(layer) => {
+            // An update during a pause left the node groups' limits at 0. Restore them in a separate update, or a
+            // rollback of the main one would terminate all workers.
             if layer == Layer::Controllers && !desired.features.is_paused {
                 Box::pin(restore_limits(request)).await?;
             }

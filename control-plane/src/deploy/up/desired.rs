@@ -63,28 +63,35 @@ pub(super) struct Desired {
 }
 
 impl Request {
+    /// Resolves and validates the inputs of `plan` and `up`, without changing anything in AWS.
+    ///
+    /// If the cluster file has no Kubernetes version, it defaults to the one last deployed, then to that of the cluster
+    /// being restored with `--restore-from` (the origin), then to this release's.
     pub(crate) async fn new(mut target: Target, options: Options) -> Result<Self> {
         let origin = Box::pin(origin::find(&target, options.restore_from.as_ref())).await?;
-        let deployed = deployed_version(&target).await?;
+        let previous_version = deployed_version(&target).await?;
 
-        // Until the first deployment, the source's settings are those of the data.
+        // Only the first deployment of a restored cluster must match the settings of its source.
         let source = match &origin {
-            Some(origin) if deployed.is_none() => Some(&origin.source),
+            Some(origin) if previous_version.is_none() => Some(&origin.source),
             _ => None,
         };
-        let deployed = deployed.or_else(|| source.map(|source| source.kubernetes_version.clone()));
-        let default_version = deployed.as_deref().unwrap_or(addons::KUBERNETES_VERSION);
+        let previous_version = previous_version.or_else(|| source.map(|source| source.kubernetes_version.clone()));
+        let default_version = previous_version.as_deref().unwrap_or(addons::KUBERNETES_VERSION);
         target.cluster.kubernetes_version.get_or_insert_with(|| default_version.into());
 
         let config = target.file.stack(&target.cluster)?;
         if let Some(source) = source {
             let cluster = &target.cluster;
-            let signer = if cluster.workload_identity { None } else { cluster.service_account_issuers.first() };
-            origin::check_settings(source, &config, signer)?;
+            // With workload identity, the cluster's own public issuer signs tokens instead of a configured one.
+            let signing_issuer = if cluster.workload_identity { None } else { cluster.service_account_issuers.first() };
+            origin::check_settings(source, &config, signing_issuer)?;
         }
 
+        // An untested minor version that is already in use needs no flag.
         let version = &config.kubernetes_version;
-        let is_new_minor = deployed.is_none_or(|deployed| versions::minor(&deployed) != versions::minor(version));
+        let is_new_minor = previous_version
+            .is_none_or(|previous_version| versions::minor(&previous_version) != versions::minor(version));
         if versions::is_untested(version) && is_new_minor && !options.allow_untested_version {
             let message = format!("kubernetes_version {version} is newer than this release supports");
             let hint = "upgrade control-plane, or pass --allow-untested-version";
@@ -110,8 +117,9 @@ impl Request {
         format!("{}package-{}.tar", self.target.names.artifact_prefix(), self.package.sha256)
     }
 
-    /// Looks up the facts, completes `features` with them, and renders the templates. `current` are the outputs of the
-    /// existing stack.
+    /// Looks up the Kubernetes release, the network, the AMI and the DNS zones, and renders the backups, key and
+    /// cluster templates from them. `current` has the outputs of the deployed stack, whose choices are kept where
+    /// possible.
     pub(super) async fn render(&self, current: Option<&Outputs>, mut features: Features) -> Result<Desired> {
         let Self { target, options, package, architecture, .. } = self;
         let release = Box::pin(releases::downloads(target, &self.config.kubernetes_version, *architecture)).await?;
@@ -119,17 +127,18 @@ impl Request {
         config.downloads.extend(release.downloads.clone());
 
         // The source's replica may have been deleted since, and its name reused for this cluster's own.
-        let own = features.replica.as_ref().map(|names| names.backup_url(&target.account));
+        // In that case it is no longer a restore source.
+        let own_replica_url = features.replica.as_ref().map(|names| names.backup_url(&target.account));
         let source = self.origin.as_ref().map(|origin| origin.source.replica_names());
-        features.restore_source = source.filter(|names| Some(names.backup_url(&target.account)) != own);
+        features.restore_source = source.filter(|names| Some(names.backup_url(&target.account)) != own_replica_url);
         config.cluster_file =
             target.file.for_boot_in(&target.account, &target.cluster, &features, self.inherited_issuers());
         let config = &config;
 
         let network = Network::find(target, current).await?;
         let current_image = current.map(|outputs| outputs.image_id.as_str());
-        let choice = discovery::image(target, *architecture, current_image, options.update_image).await?;
-        if let Some(release) = choice.stock {
+        let ami = discovery::image(target, *architecture, current_image, options.update_image).await?;
+        if let Some(release) = ami.stock {
             package.check_stock_image(release).map_err(Reported)?;
         }
 
@@ -145,7 +154,7 @@ impl Request {
             default_security_groups: network.default_security_groups.clone(),
             prefix_lists: network.prefix_lists.clone(),
             prefix_list_cidrs: network.prefix_list_cidrs.clone(),
-            image: Image { id: choice.image.id, root_device: choice.image.root_device, architecture: *architecture },
+            image: Image { id: ami.image.id, root_device: ami.image.root_device, architecture: *architecture },
             package: Download { url, sha256: package.sha256.clone() },
         };
 
@@ -153,9 +162,12 @@ impl Request {
         Box::pin(discovery::features(target, &network, &worker_subnets(config, &facts)?, &mut features)).await?;
         let cluster = cluster_template_with(config, &facts, &features)?;
 
-        let mut running = features.clone();
-        running.is_paused = false;
-        let unpaused = if features.is_paused { Some(cluster_template_with(config, &facts, &running)?) } else { None };
+        // During a pause, also render the template as it would be without one. A stack that matches either needs no
+        // update.
+        let mut unpaused_features = features.clone();
+        unpaused_features.is_paused = false;
+        let unpaused =
+            if features.is_paused { Some(cluster_template_with(config, &facts, &unpaused_features)?) } else { None };
 
         Ok(Desired {
             settings: cluster.settings().clone(),
@@ -166,7 +178,7 @@ impl Request {
             release,
             subnets: controller_subnets(config, &facts)?,
             isolated: network.placement.isolated,
-            image_name: choice.image.name,
+            image_name: ami.image.name,
             facts,
         })
     }

@@ -163,22 +163,26 @@ impl fmt::Display for Roll {
 }
 
 impl Change {
-    /// The text form, without indentation.
+    /// Formats the change for `plan`: a heading marked `+`, `-` or `~`, then any removed and added items. Control
+    /// characters are escaped.
     pub(super) fn lines(&self) -> Vec<String> {
         let setting = &self.setting;
         let Difference { old, new, removed, added } = &self.difference;
 
         let mut head = match (old, new) {
+            // The values are summaries, such as the size of a file, and can be equal although the content differs.
             (Some(old), Some(new)) if old == new => format!("~ {setting}: {new}, with different content"),
             (Some(old), Some(new)) => format!("~ {setting}: {old} -> {new}"),
             (None, Some(new)) => format!("+ {setting}: {new}"),
             (Some(old), None) => format!("- {setting}: {old}"),
+            // A list, whose changed items follow.
             (None, None) => format!("~ {setting}:"),
         };
         if self.roll.is_needed() {
             head = format!("{head}  # needs a roll of {}", self.roll);
         }
 
+        // Long lists are cut off, but the operator must see every changed security group rule.
         let is_security_group = setting.ends_with(" ingress");
         let limit = if is_security_group { usize::MAX } else { MAX_LINES };
         let mut lines = vec![head];

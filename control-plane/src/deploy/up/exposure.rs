@@ -44,7 +44,8 @@ struct Interfaces<'a> {
     has_public_address: bool,
 }
 
-/// Lists what the cluster exposes. The issuer has its own stack, so `has_issuer` says whether there is one.
+/// Lists the cluster's endpoints for `plan`, each with the sources that its security groups admit and whether the
+/// internet can reach it. The service account issuer has its own stack, so `has_issuer` says whether there is one.
 pub(super) fn list(template: &Template, has_issuer: bool) -> Vec<Exposure> {
     let rules = template.rules();
     let interfaces = |groups: &serde_json::Value, has_public_address| Interfaces {
@@ -54,9 +55,10 @@ pub(super) fn list(template: &Template, has_issuer: bool) -> Vec<Exposure> {
     };
     let mut list = Vec::new();
 
+    // Only controllers have ENIs in the template, and all have the same security groups.
     if let Some(interface) = template.of_kind("AWS::EC2::NetworkInterface").next() {
-        let has_address = template.of_kind("AWS::EC2::EIPAssociation").next().is_some();
-        let controllers = interfaces(&interface.properties()["GroupSet"], has_address);
+        let has_elastic_ip = template.of_kind("AWS::EC2::EIPAssociation").next().is_some();
+        let controllers = interfaces(&interface.properties()["GroupSet"], has_elastic_ip);
         let api_port = template.output("ApiPort").and_then(|port| port.parse().ok());
         list.extend(api_port.map(|port| controllers.port("Kubernetes API", port)));
         list.push(controllers.port("e2d admin API", E2D_ADMIN_PORT));
@@ -82,6 +84,7 @@ pub(super) fn list(template: &Template, has_issuer: bool) -> Vec<Exposure> {
         list.push(workers.range("Node ports", format!("{}-{}", NODE_PORTS.0, NODE_PORTS.1), NODE_PORTS));
     }
 
+    // Pods have no public addresses.
     let pods = interfaces(&"${PodSecurityGroup}".into(), false);
     list.push(pods.range("Pods", "all".into(), ALL_PORTS));
 

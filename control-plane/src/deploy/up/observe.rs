@@ -29,18 +29,21 @@ pub(super) struct Survey {
 }
 
 impl Survey {
-    /// Waits for stack operations in progress, then reads the account.
+    /// Gathers the planner's input: reads what is deployed, renders the desired templates, and notes what is missing or
+    /// outdated. Waits for stack operations in progress, and changes nothing.
+    ///
+    /// Fails if the cluster file changes an immutable setting, or asks for an incompatible Kubernetes version.
     pub(super) async fn take(request: &Request) -> Result<Self> {
         let Request { target, config, .. } = request;
         let mut observed = Observed { bucket: target.bucket(), start: request.options.start, ..Observed::default() };
 
-        let (deployed, deployed_templates) = Box::pin(stacks(request, &mut observed)).await?;
-        let current = deployed.as_ref().map(|deployed| &deployed.outputs);
-        if let Some(current) = current {
-            compatibility::check_immutable(config, current)?;
+        let (deployed, deployed_templates) = Box::pin(read_stacks(request, &mut observed)).await?;
+        let outputs = deployed.as_ref().map(|deployed| &deployed.outputs);
+        if let Some(outputs) = outputs {
+            compatibility::check_immutable(config, outputs)?;
         }
 
-        Box::pin(bucket_contents(request, &mut observed)).await?;
+        Box::pin(read_bucket_contents(request, &mut observed)).await?;
         if request.options.check_version {
             Box::pin(compatibility::check_version(request, deployed.as_ref(), observed.has_backups)).await?;
         }
@@ -53,21 +56,26 @@ impl Survey {
             Box::pin(compatibility::check_new_node_groups(request, deployed, &observed.groups)).await?;
         }
 
+        // The desired templates depend on what is deployed, because some changes must wait for a roll.
         let template = deployed_templates[Layer::Controllers as usize].as_deref().unwrap_or_default();
         let features = features(request, &observed, deployed.as_ref(), template)?;
-        let desired = Box::pin(request.render(current, features)).await?;
+        let desired = Box::pin(request.render(outputs, features)).await?;
         for (layer, template) in Layer::ALL.into_iter().zip(&deployed_templates) {
             observed.is_current[layer as usize] = observed.state(layer) == StackState::Ready
                 && template.as_ref().is_some_and(|template| desired.is_met_by(layer, template));
         }
         observed.lacks_release = !desired.release.is_recorded;
 
+        // Boot settings that do not fit into user data are scripts in S3. The diff needs the old and the new ones.
         let mut settings = Box::pin(stored_settings(target, template, &desired)).await?;
         observed.lacks_settings = desired.settings.iter().any(|(url, script)| settings.get(url) != Some(script));
         settings.extend(desired.settings.clone());
 
-        Box::pin(secret_store(target, &mut observed)).await?;
+        Box::pin(read_secret_store(target, &mut observed)).await?;
         observed.replica = Box::pin(replica::observe(request, &desired.features)).await?;
+
+        // With `--restore-from`, the secrets are copied from the source cluster. An interrupted copy is repeated,
+        // unless this cluster already has backups of its own.
         let lacks_secrets = !observed.missing_secrets.is_empty() || (!observed.has_pool_key && deployed.is_none());
         observed.imports_secrets = match &request.origin {
             Some(origin) if !observed.has_backups => !origin.is_recorded || lacks_secrets,
@@ -114,7 +122,7 @@ impl Survey {
 }
 
 /// Reads the stacks and the controllers' groups. Returns the cluster and the templates, as far as they are deployed.
-async fn stacks(request: &Request, observed: &mut Observed) -> Result<(Option<Deployed>, [Option<String>; 3])> {
+async fn read_stacks(request: &Request, observed: &mut Observed) -> Result<(Option<Deployed>, [Option<String>; 3])> {
     let Target { aws, names, .. } = &request.target;
     let (mut deployed, mut templates) = (None, <[Option<String>; 3]>::default());
     for layer in Layer::ALL {
@@ -192,7 +200,7 @@ async fn stored_settings(target: &Target, template: &str, desired: &Desired) -> 
     Ok(scripts)
 }
 
-async fn bucket_contents(request: &Request, observed: &mut Observed) -> Result<()> {
+async fn read_bucket_contents(request: &Request, observed: &mut Observed) -> Result<()> {
     let Target { aws, names, account, .. } = &request.target;
     observed.has_bucket = aws.bucket_exists(&observed.bucket, account).await?;
     if observed.has_bucket {
@@ -203,7 +211,7 @@ async fn bucket_contents(request: &Request, observed: &mut Observed) -> Result<(
     Ok(())
 }
 
-async fn secret_store(target: &Target, observed: &mut Observed) -> Result<()> {
+async fn read_secret_store(target: &Target, observed: &mut Observed) -> Result<()> {
     let (path, alias) = (target.names.secrets_path(), target.names.key_alias());
     let (stored, keys) = (target.aws.parameters(&path).await?, target.secret_store().keys().await?);
     for (name, is_private) in secrets::names() {

@@ -26,11 +26,14 @@ fn refusal(message: String, hint: impl Into<String>) -> Coded {
     Code::RestoreSourceRefused.error(message).hint(hint.into()).exit(Exit::BadConfiguration)
 }
 
-/// Returns the recorded origin, or else reads the description of the replica with the names `given`.
-pub(super) async fn find(target: &Target, given: Option<&Names>) -> Result<Option<Origin>> {
+/// Finds the cluster that this one is restored from, or returns `None` if there is none.
+///
+/// `restore_from` names the backup replica that `--restore-from` selects. A source that an earlier run recorded in
+/// Parameter Store applies without the flag, and cannot be changed.
+pub(super) async fn find(target: &Target, restore_from: Option<&Names>) -> Result<Option<Origin>> {
     if let Some(source) = Description::read(&target.aws, &target.names.secrets_path(), ORIGIN).await? {
         let url = source.replica_names().backup_url(&target.account);
-        let is_other_source = given.is_some_and(|names| names.backup_url(&target.account) != url);
+        let is_other_source = restore_from.is_some_and(|names| names.backup_url(&target.account) != url);
         if is_other_source {
             let message = format!("{} was already restored from {url}", target.describe());
             let hint = "use another `sysenv`, or delete it with `control-plane down --delete-backups`";
@@ -39,8 +42,9 @@ pub(super) async fn find(target: &Target, given: Option<&Names>) -> Result<Optio
         return Ok(Some(Origin { source, is_recorded: true }));
     }
 
-    let Some(names) = given else {
+    let Some(names) = restore_from else {
         let cluster = &target.cluster;
+        // e2d's other `restore-*` settings select a point in a source, so they need one.
         let lacks_restore_source = cluster.has_e2d_setting("restore-") && !cluster.has_e2d_setting("restore-from");
         if lacks_restore_source {
             let message = "`components.e2d` has a restore point".into();
@@ -49,6 +53,7 @@ pub(super) async fn find(target: &Target, given: Option<&Names>) -> Result<Optio
         return Ok(None);
     };
 
+    // This is the first run with the flag. The replica must have both a description of its cluster and backups.
     let replica = target.at(names.clone()).await;
     let source = Description::read(&replica.aws, &names.secrets_path(), DESCRIPTION).await?;
     let has_backups = replica::lineage(&replica, "replica").await?.is_some();
@@ -61,6 +66,7 @@ pub(super) async fn find(target: &Target, given: Option<&Names>) -> Result<Optio
         }
     };
 
+    // Refuse to restore over existing data, or in the region where the source is still deployed.
     check_account(target, &replica, &source).await?;
     Ok(Some(Origin { source, is_recorded: false }))
 }
@@ -83,25 +89,29 @@ async fn check_account(target: &Target, replica: &Target, source: &Description) 
     Ok(())
 }
 
-/// Refuses settings that do not fit the restored data, or under which the copy could pass for the source. `signer` is
-/// the first configured issuer, unless a new public one signs.
+/// Checks the `config` of a cluster that is being restored from the backups of `source`.
+///
+/// In another region, the source may still exist, so the two must not share an environment or sign tokens as the same
+/// issuer. In any region, the settings that the restored data depends on must match. `signer` is the configured issuer
+/// that would sign tokens, if any.
 pub(super) fn check_settings(source: &Description, config: &Config, signer: Option<&String>) -> Result<(), Coded> {
     let Description { environment, kubernetes_version: version, .. } = source;
-    let is_moved = config.names.region != source.region;
+    let is_other_region = config.names.region != source.region;
 
-    if is_moved && config.names.environment == *environment {
+    if is_other_region && config.names.environment == *environment {
         let message = format!("the source is also in environment {environment}, so DNS names and tags would collide");
         return Err(refusal(message, "set another `sysenv` in the new cluster file"));
     }
     if let Some(issuer) = signer
-        && is_moved
+        && is_other_region
         && source.issuers.contains(issuer)
     {
         let message = format!("the new cluster would sign tokens as {issuer}, which the source's IAM roles trust");
         return Err(refusal(message, "remove it from `service_account_issuers`; its tokens are still accepted"));
     }
 
-    let settings = [
+    // Each setting's name, its value in the source, and whether the new cluster matches it.
+    let must_match = [
         // The restored add-on inventory has the cluster's name.
         ("name", &source.cluster, config.names.cluster == source.cluster),
         ("service_cidr", &source.service_cidr, config.service_cidr.to_string() == source.service_cidr),
@@ -113,7 +123,7 @@ pub(super) fn check_settings(source: &Description, config: &Config, signer: Opti
         ("kubernetes_version", version, minor(&config.kubernetes_version) == minor(version)),
     ];
 
-    if let Some((name, value, _)) = settings.into_iter().find(|(.., fits)| !fits) {
+    if let Some((name, value, _)) = must_match.into_iter().find(|(.., fits)| !fits) {
         return Err(refusal(format!("the source's {name} is {value}"), "use the same value in the new cluster file"));
     }
     Ok(())

@@ -96,29 +96,21 @@ impl Action {
     }
 }
 
-/// Returns the changes in order. Secrets and the package precede the launch templates that depend on them.
+/// Returns the actions that bring the account to the desired state, in order, or none if it is up to date. Fails if the
+/// bucket, key, secrets or stack are in a state that the operator must repair.
+///
+/// The bucket and the KMS key come first, then everything that a machine needs to boot, then the cluster's stack, and
+/// last the start of the controllers.
 pub(super) fn plan(observed: &Observed) -> Result<Vec<Action>, Coded> {
     check_storage(observed)?;
     check_cluster(observed)?;
 
     let Observed { missing_secrets, groups, record, .. } = observed;
-    let [backups, key, controllers] = Layer::ALL.map(|layer| stack(observed, layer));
-    let is_changing = !controllers.is_empty();
-    let mut actions = [backups, key].concat();
+    let [bucket_actions, key_actions, cluster_actions] = Layer::ALL.map(|layer| stack(observed, layer));
+    let changes_cluster_stack = !cluster_actions.is_empty();
+    let mut actions = [bucket_actions, key_actions].concat();
 
-    if observed.has_foreign_key {
-        actions.push(Action::ReencryptSecrets);
-    }
-    if observed.imports_secrets {
-        actions.push(Action::ImportSecrets);
-    } else {
-        if !missing_secrets.is_empty() {
-            actions.push(Action::CreateSecrets(missing_secrets.clone()));
-        }
-        if !observed.has_pool_key {
-            actions.push(Action::CreatePoolKey);
-        }
-    }
+    actions.extend(secret_actions(observed));
 
     // IAM reads the issuer's documents when the cluster's stack creates the OIDC provider.
     if let Some(issuer) = &observed.issuer {
@@ -130,6 +122,7 @@ pub(super) fn plan(observed: &Observed) -> Result<Vec<Action>, Coded> {
         }
     }
 
+    // The backup replica in another region also keeps a copy of the secrets. An outage there must not block `up`.
     match &observed.replica {
         replica::Observed::Off | replica::Observed::Unreachable(_) => {}
         replica::Observed::Removed => actions.push(Action::DetachReplica),
@@ -152,24 +145,26 @@ pub(super) fn plan(observed: &Observed) -> Result<Vec<Action>, Coded> {
         actions.push(Action::UploadSettings);
     }
 
-    let mut reset = record.clone();
-    reset.reset();
-    let has_stale_record = !observed.state(Layer::Controllers).is_deployed() && reset != *record;
+    // A new stack must not inherit the pause or roll that was recorded for a deleted one.
+    let mut cleared_record = record.clone();
+    cleared_record.reset();
+    let has_stale_record = !observed.state(Layer::Controllers).is_deployed() && cleared_record != *record;
     if has_stale_record {
         actions.push(Action::ResetRecord);
     }
 
-    actions.extend(controllers);
-    if is_changing || !observed.is_published {
+    actions.extend(cluster_actions);
+    if changes_cluster_stack || !observed.is_published {
         actions.push(Action::PublishOutputs);
     }
 
     // Controllers that were launched with routing on would add the routes again.
-    let is_rolled = !is_changing && !groups.iter().any(Group::is_outdated);
-    if observed.has_unwanted_routes && is_rolled {
+    let controllers_are_current = !changes_cluster_stack && !groups.iter().any(Group::is_outdated);
+    if observed.has_unwanted_routes && controllers_are_current {
         actions.push(Action::RemoveRoutes);
     }
 
+    // During a pause or a roll, that command owns the controllers' capacity.
     let has_stopped_controller = groups.iter().any(|group| group.size.desired == 0);
     match observed.activity() {
         Activity::New if observed.start => actions.extend([Action::StartControllers, Action::MarkStarted]),
@@ -177,6 +172,25 @@ pub(super) fn plan(observed: &Observed) -> Result<Vec<Action>, Coded> {
         _ => {}
     }
     Ok(actions)
+}
+
+/// Returns the actions that leave Parameter Store with all secrets, encrypted with the cluster's KMS key.
+fn secret_actions(observed: &Observed) -> Vec<Action> {
+    let mut actions = Vec::new();
+    if observed.has_foreign_key {
+        actions.push(Action::ReencryptSecrets);
+    }
+    if observed.imports_secrets {
+        actions.push(Action::ImportSecrets);
+    } else {
+        if !observed.missing_secrets.is_empty() {
+            actions.push(Action::CreateSecrets(observed.missing_secrets.clone()));
+        }
+        if !observed.has_pool_key {
+            actions.push(Action::CreatePoolKey);
+        }
+    }
+    actions
 }
 
 /// Returns the actions that can be applied now, and whether they complete the plan. The actions after the issuer's

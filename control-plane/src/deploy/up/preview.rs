@@ -15,7 +15,8 @@ use control_plane_stack::{LoadBalancer, NodeGroup, Scheme};
 use e2d_terminal::output::Format;
 use report::{Report, Step};
 
-/// Lists the actions with the changes to each setting and resource. Fails where `up` would refuse.
+/// Returns the output of `control-plane plan`: the actions of `up`, the changes to each setting and resource, and the
+/// next command to run. Fails where `up` would refuse.
 pub(crate) async fn detailed(request: &Request, format: Format) -> Result<String> {
     let survey = Survey::checked(request).await?;
     let Survey { desired, observed, .. } = &survey;
@@ -25,6 +26,7 @@ pub(crate) async fn detailed(request: &Request, format: Format) -> Result<String
     for (action, step) in actions.iter().zip(&mut report.actions) {
         match *action {
             Action::CreateStack(layer) => step.resources = cloudformation::initial_changes(desired.template(layer))?,
+            // Only a change set shows which resources an update replaces. It is not executed.
             Action::UpdateStack(layer) if observed.state(layer) == StackState::Ready => {
                 step.resources = Box::pin(request.stack(layer).preview(desired.template(layer))).await?;
                 cloudformation::check(&step.resources)?;
@@ -89,6 +91,8 @@ pub(crate) fn worker_steps(record: &Record, controllers: &[Group], node_groups: 
         .then(|| format!("{outdated} of {all} workers run an older launch template. Next: `control-plane roll`"))
 }
 
+/// Describes the planned `actions` without calling AWS. For a stack update, it compares the deployed and the desired
+/// template. The report also says which machines need a roll afterwards, and which ports are reachable from where.
 fn report(request: &Request, survey: &Survey, actions: &[Action]) -> Report {
     let target = &request.target;
     let desired = &survey.desired;
@@ -126,15 +130,16 @@ fn report(request: &Request, survey: &Survey, actions: &[Action]) -> Report {
     report
 }
 
+/// Returns the first lines of a plan: a title, then aligned rows that summarize the desired cluster.
 fn heading(request: &Request, desired: &Desired) -> Vec<String> {
     let Desired { facts, image_name, subnets, isolated, features, .. } = desired;
     let config = &request.config;
 
-    let zone = facts.hosted_zone_id.as_deref().unwrap_or("private zone");
+    let dns_zone = facts.hosted_zone_id.as_deref().unwrap_or("private zone");
     let controllers = format!("{} x {}, {} GiB", config.controller_count, config.instance_type, config.root_volume_gib);
     let mut rows = vec![
         ("Identity", request.target.caller_arn.clone()),
-        ("API", format!("{} ({zone}), Kubernetes {}", config.endpoint, config.kubernetes_version)),
+        ("API", format!("{} ({dns_zone}), Kubernetes {}", config.endpoint, config.kubernetes_version)),
         ("Controllers", controllers),
     ];
 
@@ -200,6 +205,7 @@ fn name(action: &Action) -> &'static str {
     }
 }
 
+/// Describes an action in one line, for the plan and for the progress output of `up`.
 pub(super) fn describe(request: &Request, action: &Action) -> String {
     let names = &request.target.names;
     let replica = request.replica.as_ref().map_or(names, |replica| &replica.names);

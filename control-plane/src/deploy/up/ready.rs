@@ -46,11 +46,16 @@ struct Diagnosis<'a> {
     is_outdated: bool,
 }
 
-/// Waits for all controllers that run the current launch template, and for at least one. Returns a ready one's address.
+/// Waits until at least one API server is ready, as are those of all controllers on the current launch template. A roll
+/// replaces the others anyway. Returns the private address of a ready controller.
+///
+/// Fails before `timeout` if no controller has ever answered although all have had time to start, which suggests that
+/// this machine has no network access to them.
 pub(crate) async fn wait_for_api(deployed: &Deployed, admin: &Admin, timeout: Duration) -> Result<IpAddr> {
     let mut poll = Poll::new(Code::ControllerBooting, timeout).at_least(Duration::from_secs(1));
     let controllers = &deployed.outputs.controllers;
-    let access = &deployed.target.cluster.api_access_cidrs;
+    let api_access_cidrs = &deployed.target.cluster.api_access_cidrs;
+    // Becomes `None` for good at the first contact with any controller, even a refused connection.
     let mut unreachable_since = Some(Instant::now());
 
     loop {
@@ -77,17 +82,21 @@ pub(crate) async fn wait_for_api(deployed: &Deployed, admin: &Admin, timeout: Du
             unreachable_since = None;
         }
 
-        let hint = waiting.iter().min_by_key(|one| one.is_outdated).map(|one| one.hint(access)).unwrap_or_default();
-        let unreachable = |message: String| Code::ApiUnreachable.error(message).hint(&hint).exit(Exit::TryAgain);
+        // Prefer the hint of an up-to-date controller.
+        let hint =
+            waiting.iter().min_by_key(|one| one.is_outdated).map(|one| one.hint(api_access_cidrs)).unwrap_or_default();
+        let unreachable_error = |message: String| Code::ApiUnreachable.error(message).hint(&hint).exit(Exit::TryAgain);
         let stays_unreachable = unreachable_since.is_some_and(|since| since.elapsed() >= MIN_UNREACHABLE_TIME);
-        if stays_unreachable && should_answer(deployed, &waiting).await {
+        if stays_unreachable && all_had_time_to_start(deployed, &waiting).await {
             let reasons: Vec<&str> = waiting.iter().map(|one| one.reason.as_str()).collect();
-            return Err(unreachable(format!("this machine cannot reach any controller: {}", reasons.join("; "))).into());
+            return Err(
+                unreachable_error(format!("this machine cannot reach any controller: {}", reasons.join("; "))).into()
+            );
         }
 
         let status = format!("waiting for {} of {} API servers", waiting.len(), controllers.len());
         let details: Vec<String> = waiting.iter().map(Diagnosis::status).collect();
-        poll.wait_for_each(&status, &details).await.map_err(|error| unreachable(error.to_string()))?;
+        poll.wait_for_each(&status, &details).await.map_err(|error| unreachable_error(error.to_string()))?;
     }
 }
 
@@ -101,7 +110,7 @@ pub(crate) async fn has_mixed_versions(deployed: &Deployed, admin: &Admin) -> Re
 }
 
 /// Returns whether every controller has an instance that is old enough to have its network up.
-async fn should_answer(deployed: &Deployed, waiting: &[Diagnosis<'_>]) -> bool {
+async fn all_had_time_to_start(deployed: &Deployed, waiting: &[Diagnosis<'_>]) -> bool {
     if waiting.iter().any(|one| one.state != State::Unreachable) {
         return false;
     }
@@ -142,17 +151,18 @@ impl Diagnosis<'_> {
         }
     }
 
-    /// The next step if the controller stays in this state. `access` is `api_access_cidrs`.
-    fn hint(&self, access: &[IpNet]) -> String {
+    /// Returns advice for the operator, in case this controller never becomes ready.
+    fn hint(&self, api_access_cidrs: &[IpNet]) -> String {
         let Self { controller, instance, reason, .. } = self;
 
-        let step = match (&self.state, controller.public_address) {
+        let advice = match (&self.state, controller.public_address) {
+            // Without an instance there is no probe or boot log, so point to the group's scaling activities.
             (State::Missing(_), _) => return health::activities(&controller.group),
             (State::Unreachable, None) => {
                 "the controllers have only private addresses, so run `control-plane` inside the VPC, or through a \
                  VPN whose range is in `api_access_cidrs`"
             }
-            (State::Unreachable, Some(_)) if access.is_empty() => {
+            (State::Unreachable, Some(_)) if api_access_cidrs.is_empty() => {
                 "`api_access_cidrs` is empty, so only the VPC can connect; add the address that \
                  `curl https://checkip.amazonaws.com` prints, and run `up` again"
             }
@@ -168,7 +178,7 @@ impl Diagnosis<'_> {
         };
 
         format!(
-            "{step}. The last probe reported {reason}. The boot log is in \
+            "{advice}. The last probe reported {reason}. The boot log is in \
              `aws ec2 get-console-output --latest --output text --instance-id {instance}`"
         )
     }

@@ -142,6 +142,7 @@ fn ebs_csi(stack: &Builder<'_>) -> Vec<Statement> {
     let nodes = [names.controller_tags(), names.agent_tags()];
     permissions.extend(allow_on_instances(&["ec2:AttachVolume", "ec2:DetachVolume"], names, &facts.account_id, &nodes));
 
+    // These tags decide which cluster may use a volume, so the driver must not change them after its creation.
     let ownership_tags =
         [&[EBS_CSI_TAG, cluster_tag.as_str(), environment_tag.as_str()][..], &EBS_CSI_NAME_TAGS].concat();
     let changes = [
@@ -164,6 +165,7 @@ fn ebs_csi(stack: &Builder<'_>) -> Vec<Statement> {
             .when("ForAllValues:StringNotEquals", "aws:TagKeys", ownership_tags),
     ];
 
+    // Each change is allowed twice: on what this cluster created, and on what the operator imported.
     for change in changes {
         let change = change.tagged([(EBS_CSI_TAG.into(), "true".into())]);
         let created_here = change.clone().tagged([(cluster_tag.clone(), names.cluster.clone())]);

@@ -15,6 +15,8 @@ pub(super) struct Machine<'a> {
     pub(super) user_data: &'a Value,
 }
 
+/// Adds the launch template of a controller or node group under the logical ID `id`. Its instances have an encrypted
+/// root volume, and need a session token for the metadata service.
 pub(super) fn add(stack: &mut Builder<'_>, id: &str, machine: Machine<'_>) -> Resource {
     let Machine { instance_type, root_volume_gib, profile, interface, tags, user_data } = machine;
     let image = &stack.facts.image;

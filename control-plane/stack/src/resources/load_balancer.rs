@@ -9,7 +9,8 @@ use serde_json::{Value, json};
 
 const TLS_POLICY: &str = "ELBSecurityPolicy-TLS13-1-2-Res-2021-06";
 
-/// Returns the target group, if the cluster has a load balancer.
+/// Adds the Application Load Balancer with its security group, certificate, listeners, DNS records and outputs. Returns
+/// the target group for the node groups to join, or `None` if no load balancer is configured.
 pub(super) fn add(stack: &mut Builder<'_>, worker_subnets: &[Subnet]) -> Result<Option<Resource>, Error> {
     let features = stack.features;
     let Some(settings) = &features.load_balancer else { return Ok(None) };
@@ -40,6 +41,7 @@ pub(super) fn add(stack: &mut Builder<'_>, worker_subnets: &[Subnet]) -> Result<
         stack.template.add(&format!("IngressRecord{}", hash(domain, 12)), "AWS::Route53::RecordSet", properties);
     }
 
+    // An HTTPS URL should match the certificate, so it uses a domain, preferably one without a wildcard.
     let domain = settings.domains.iter().find(|domain| !domain.starts_with('*')).or(settings.domains.first());
     let (protocol, host) = match (certificate, domain) {
         (Some(_), Some(domain)) => ("https://", json!(domain)),
@@ -52,7 +54,10 @@ pub(super) fn add(stack: &mut Builder<'_>, worker_subnets: &[Subnet]) -> Result<
     Ok(Some(target_group))
 }
 
-/// Returns the ARN of the given certificate, or else of a new one if the domains can be validated through Route 53.
+/// Returns the ARN of the load balancer's certificate: the configured one, or else a new ACM certificate that is added
+/// to the stack and validated through Route 53.
+///
+/// Returns `None`, for HTTP only, if no domain is in a public hosted zone of this account. Fails if only some are.
 fn certificate(stack: &mut Builder<'_>, settings: &LoadBalancer) -> Result<Option<Value>, Error> {
     if let Some(arn) = &settings.certificate_arn {
         return Ok(Some(json!(arn)));
@@ -73,8 +78,9 @@ fn certificate(stack: &mut Builder<'_>, settings: &LoadBalancer) -> Result<Optio
     }
 
     // A wildcard has the same validation record as its parent, and CloudFormation cannot create a record twice.
-    let is_covered = |domain: &str| domain.strip_prefix("*.").is_some_and(|parent| zones.contains_key(parent));
-    let validations = zones.iter().filter(|(domain, _)| !is_covered(domain));
+    let shares_parent_record =
+        |domain: &str| domain.strip_prefix("*.").is_some_and(|parent| zones.contains_key(parent));
+    let validations = zones.iter().filter(|(domain, _)| !shares_parent_record(domain));
     let validations: Value =
         validations.map(|(domain, zone)| json!({"DomainName": domain, "HostedZoneId": zone})).collect();
 

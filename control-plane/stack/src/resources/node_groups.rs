@@ -42,12 +42,13 @@ pub(crate) fn id_suffix(name: &str) -> String {
     name.split('-').filter_map(capitalize).collect()
 }
 
-/// Adds a group. It has no `DesiredCapacity`, so that an update keeps the size that the cluster autoscaler chose, and
-/// no `UpdatePolicy`, because `roll` replaces the workers.
+/// Adds a node group's launch template, Auto Scaling group and output. The group has no `DesiredCapacity`, so that an
+/// update keeps the size that the cluster autoscaler chose, and no `UpdatePolicy`, because `roll` replaces the workers.
 pub(super) fn add(stack: &mut Builder<'_>, group: &NodeGroup, shared: &Shared) -> Result<(), Error> {
     let launch_template = add_launch_template(stack, group, shared)?;
+    // During an upgrade, the group stays on its old version until the controllers have been replaced.
     let version = match stack.features.held_versions.get(&group.name) {
-        Some(held) => json!(held),
+        Some(pinned) => json!(pinned),
         None => launch_template.attribute("LatestVersionNumber"),
     };
     let distribution = if group.spot {
@@ -57,6 +58,7 @@ pub(super) fn add(stack: &mut Builder<'_>, group: &NodeGroup, shared: &Shared) -
     };
 
     // During a pause, the group's sizes are 0, and those of the cluster file go into its metadata.
+    // A group that the pause has not stopped yet keeps its sizes.
     let sizes = [group.min_size, group.max_size].map(|size| size.to_string());
     let is_paused = stack.features.is_paused && !stack.features.running_groups.contains(&group.name);
     let [min, max] = if is_paused { ["0".into(), "0".into()] } else { sizes.clone() };

@@ -54,21 +54,26 @@ enum Source<'a> {
     Group(&'a Resource),
 }
 
+/// Adds the security groups of Pods, controllers, workers and advertisers (other machines that announce services to the
+/// cluster's DNS). Returns those that other resources refer to. A peer rule allows all traffic within one group.
+///
+/// Fails if a group has more rules, or a controller more groups, than the default VPC quotas allow.
 pub(super) fn add(stack: &mut Builder<'_>) -> Result<Security, Error> {
     let config = stack.config;
     let facts = stack.facts;
-    let lists: BTreeSet<&str> = facts.prefix_lists.iter().map(String::as_str).collect();
-    let lists: Vec<_> = lists.into_iter().map(Source::PrefixList).collect();
+    let prefix_lists: BTreeSet<&str> = facts.prefix_lists.iter().map(String::as_str).collect();
+    let prefix_lists: Vec<_> = prefix_lists.into_iter().map(Source::PrefixList).collect();
     let vpc = cidrs(&[&facts.vpc_cidrs]);
-    let trusted = cidrs(&[&facts.vpc_cidrs, &config.peered_cidrs]);
+    let vpc_and_peers = cidrs(&[&facts.vpc_cidrs, &config.peered_cidrs]);
 
     // By address, not by group: workers from other stacks and load balancers also connect to Pods.
-    let pods = add_group(stack, "Pod", &rules("Pod network", &[Traffic::All], &[&trusted[..], &lists].concat()))?;
+    let pods =
+        add_group(stack, "Pod", &rules("Pod network", &[Traffic::All], &[&vpc_and_peers[..], &prefix_lists].concat()))?;
 
-    let clients = [&facts.vpc_cidrs[..], &config.peered_cidrs, &config.api_access_cidrs].concat();
+    let api_clients = [&facts.vpc_cidrs[..], &config.peered_cidrs, &config.api_access_cidrs].concat();
     let ingress = [
-        rules("Kubernetes API", &[Traffic::tcp(config.api_port)], &[cidrs(&[&clients]), lists].concat()),
-        rules("e2d admin API", &[E2D_ADMIN], &cidrs(&[&clients, &facts.prefix_list_cidrs])),
+        rules("Kubernetes API", &[Traffic::tcp(config.api_port)], &[cidrs(&[&api_clients]), prefix_lists].concat()),
+        rules("e2d admin API", &[E2D_ADMIN], &cidrs(&[&api_clients, &facts.prefix_list_cidrs])),
         rules("Kubelet metrics", &[KUBELET], &[Source::Group(&pods)]),
         rules("DNS and service pool", &DNS_AND_POOL, &vpc),
         rules("SSH", &[SSH], &ssh_clients(stack)),
@@ -79,13 +84,14 @@ pub(super) fn add(stack: &mut Builder<'_>) -> Result<Security, Error> {
         rules("Kubelet and host network Pods", &[Traffic::All], &[Source::Group(&controllers), Source::Group(&pods)]),
         rules("Ingress", &INGRESS, &vpc),
         rules("Service pool", &ADVERTISER, &vpc),
-        rules("Node ports", &NODE_PORTS, &trusted),
+        rules("Node ports", &NODE_PORTS, &vpc_and_peers),
         rules("SSH", &[SSH], &if stack.features.node_groups.is_empty() { Vec::new() } else { ssh_clients(stack) }),
     ];
     let workers = add_group(stack, "Worker", &ingress.concat())?;
     let worker_peer_rule = add_peer_rule(stack, "Worker", &workers);
     add_group(stack, "Advertiser", &rules("Service pool", &ADVERTISER, &vpc))?;
 
+    // The groups to attach to each controller's ENI.
     let mut groups = vec![controllers.reference()];
     if config.clusterip_routes {
         groups.extend(add_clusterip_groups(stack)?);

@@ -94,6 +94,10 @@ impl Writer<'_> {
         Err(changed("the namespaces, CRDs, volumes or node ports kept changing"))
     }
 
+    /// Builds the etcd transaction that recreates a batch of deleted objects, without sending it.
+    ///
+    /// The writes bypass the API server, so they also allocate each Service's cluster IPs and node ports. Fails if a
+    /// node port was taken, or if a namespace, CRD or volume that the batch needs is no longer as planned.
     async fn transaction(&mut self, batch: &[&Name]) -> Result<Vec<KeyWrite>> {
         // The operation, expected revision and value, by key. Revision 0 requires that the key does not exist.
         let mut writes = BTreeMap::new();
@@ -101,7 +105,8 @@ impl Writer<'_> {
         for name in batch {
             writes.insert(name.key(), (Operation::Put, 0, self.value(name)?));
 
-            let mut needed: Vec<Name> = name.containers().collect();
+            // The object's namespace and CRD, and below, a claim's volume.
+            let mut dependencies: Vec<Name> = name.containers().collect();
             match &self.world.past[*name].details {
                 Details::Service { addresses, node_ports, .. } => {
                     ports.extend(node_ports);
@@ -112,18 +117,19 @@ impl Writer<'_> {
                     }
                 }
                 Details::BoundClaim { volume } if self.plan.verdicts[*name] == Verdict::Restore => {
-                    needed.push(volume.clone());
+                    dependencies.push(volume.clone());
                 }
                 _ => {}
             }
 
             // The transaction must fail if a dependency outside the batch changes first.
-            for needed in needed.iter().filter(|needed| !batch.contains(needed)) {
-                let revision = self.confirm(needed).await?;
-                writes.insert(needed.key(), (Operation::Check, revision, Vec::new()));
+            for dependency in dependencies.iter().filter(|dependency| !batch.contains(dependency)) {
+                let revision = self.revision_if_unchanged(dependency).await?;
+                writes.insert(dependency.key(), (Operation::Check, revision, Vec::new()));
             }
         }
 
+        // All node port allocations share one key, which is updated by compare-and-swap.
         if !ports.is_empty() {
             let mut allocated = NodePorts::read(&self.cluster.etcd).await?;
             for port in ports {
@@ -135,14 +141,14 @@ impl Writer<'_> {
             writes.insert(NODE_PORTS_KEY.into(), (Operation::Put, allocated.revision, allocated.encode()));
         }
 
-        let write = |(key, (operation, expected_revision, value)): (String, (Operation, _, _))| KeyWrite {
+        let to_key_write = |(key, (operation, expected_revision, value)): (String, (Operation, _, _))| KeyWrite {
             operation: operation.into(),
             key: key.into(),
             expected_revision,
             value,
             lease: 0,
         };
-        Ok(writes.into_iter().map(write).collect())
+        Ok(writes.into_iter().map(to_key_write).collect())
     }
 
     fn value(&self, name: &Name) -> Result<Vec<u8>> {
@@ -155,11 +161,11 @@ impl Writer<'_> {
     }
 
     /// Returns a revision at which an object is as the plan assumed.
-    async fn confirm(&mut self, name: &Name) -> Result<i64> {
+    async fn revision_if_unchanged(&mut self, name: &Name) -> Result<i64> {
         if let Some(revision) = self.confirmed.get(&name.key()) {
             return Ok(*revision);
         }
-        match (self.cluster.get(name).await?, self.world.outcome(name, &self.plan.verdicts)) {
+        match (self.cluster.get(name).await?, self.world.object_after_undo(name, &self.plan.verdicts)) {
             (Some(now), Some(planned))
                 if !now.is_terminating && now.uid == planned.uid && now.details == planned.details =>
             {

@@ -67,7 +67,10 @@ impl Disks {
     }
 }
 
-/// Returns whether the volume was retained while its claim existed. Any later, its disk may already be gone.
+/// Sets a volume's reclaim policy to `Retain` in etcd, so that its disk survives the deletion of its claim.
+///
+/// Returns `true` if that was written while the claim still existed; any later, the disk may already be gone. Returns
+/// `false` if either object is gone, they are no longer bound, or every attempt conflicted with another write.
 async fn retain(cluster: &Cluster, risk: &Risk) -> Result<bool> {
     for _ in 0..MAX_ATTEMPTS {
         let Some(claim) = cluster.get(&risk.claim).await? else { break };
@@ -79,20 +82,21 @@ async fn retain(cluster: &Cluster, risk: &Risk) -> Result<bool> {
             break;
         }
 
-        let check = KeyWrite {
+        let claim_unchanged = KeyWrite {
             operation: Operation::Check.into(),
             key: risk.claim.key().into(),
             expected_revision: claim.revision,
             ..KeyWrite::default()
         };
-        let put = KeyWrite {
+        let update_volume = KeyWrite {
             operation: Operation::Put.into(),
             key: risk.volume.key().into(),
             expected_revision: volume.revision,
             value: retain_volume(&stored.value)?,
             ..KeyWrite::default()
         };
-        if cluster.etcd.write(vec![check, put]).await?.is_empty() {
+        let conflicts = cluster.etcd.write(vec![claim_unchanged, update_volume]).await?;
+        if conflicts.is_empty() {
             return Ok(true);
         }
     }

@@ -61,69 +61,79 @@ impl Request {
     }
 }
 
-/// Reads the target at a revision, with everything that its deletion removes, and the claims and volumes of those.
+/// Reads the object to undelete from the backups at `revision`, with everything that its deletion removes, and the
+/// claims and volumes of those. Returns them decoded in `World::past`, and their stored bytes in `Values`.
+///
+/// Owner references point only from a dependent to its owner, so all objects are read to find the dependents.
 pub(super) async fn read(cluster: &Cluster, request: &Request, revision: i64) -> Result<(World, Values)> {
     let file = tempfile::tempfile().context("cannot create a temporary file; check TMPDIR")?;
     let mut values = Values { file, end: 0, spans: BTreeMap::new() };
-    let mut all = BTreeMap::new();
+    let mut objects = BTreeMap::new();
 
-    let collect = |row: Row| {
+    let add_row = |row: Row| {
         // Events expire with their etcd lease, and are never restored.
         if let Some(name) = row.name().filter(|name| name.resource != "events") {
             let value = row.value()?;
             values.insert(&name, &value)?;
-            all.insert(name.clone(), Object::decode(&name, row.mod_revision, &value, &cluster.keyring));
+            objects.insert(name.clone(), Object::decode(&name, row.mod_revision, &value, &cluster.keyring));
         }
         Ok(())
     };
-    cluster.e2d.keys(&["list", PREFIX, "--values", &format!("--revision={revision}")], collect).await?;
+    cluster.e2d.keys(&["list", PREFIX, "--values", &format!("--revision={revision}")], add_row).await?;
 
-    let target = request.find(all.keys(), &format!("did not exist at revision {revision}"))?;
+    let target = request.find(objects.keys(), &format!("did not exist at revision {revision}"))?;
     let is_unreadable =
         |(name, object): &(&Name, &Object)| name.namespace == target.namespace && object.problem.is_some();
-    for (name, _) in all.iter().filter(is_unreadable).filter(|(name, _)| **name != target) {
+    for (name, _) in objects.iter().filter(is_unreadable).filter(|(name, _)| **name != target) {
         e2d_terminal::output::note(&format!(
             "cannot read the past {name}, so it is left out even if {target} owned it"
         ));
     }
 
-    let volumes = all.iter().filter(|(name, _)| name.resource == VOLUMES);
+    // `select` keeps only the target and its dependents. `storage::complete` then adds claims whose deletion began
+    // earlier, and may need any of the volumes for them.
+    let volumes = objects.iter().filter(|(name, _)| name.resource == VOLUMES);
     let volumes = volumes.map(|(name, object)| (name.clone(), object.clone())).collect();
-    let mut world = World { commands: request.commands.clone(), ..select(all, target) };
+    let mut world = World { commands: request.commands.clone(), ..select(objects, target) };
     Box::pin(storage::complete(cluster, revision, &volumes, &mut world, &mut values)).await?;
     Ok((world, values))
 }
 
-pub(super) fn select(mut all: BTreeMap<Name, Object>, target: Name) -> World {
-    let by_uid: BTreeMap<&String, &Name> = all.iter().map(|(name, object)| (&object.uid, name)).collect();
+/// Narrows all objects of a past revision down to `target` and what belongs to it, transitively: an owner's dependents,
+/// the contents of a namespace or CRD, a claim's volume, and a `StatefulSet`'s claims.
+///
+/// The result has those in `past`, and the names of owners by UID in `owners`. Its live state is still empty.
+pub(super) fn select(mut objects: BTreeMap<Name, Object>, target: Name) -> World {
+    let by_uid: BTreeMap<&String, &Name> = objects.iter().map(|(name, object)| (&object.uid, name)).collect();
     let mut owners = BTreeMap::new();
     let mut children = BTreeMap::<Name, Vec<&Name>>::new();
-    let claims: Vec<&Name> = all.keys().filter(|name| name.resource == CLAIMS).collect();
+    let claims: Vec<&Name> = objects.keys().filter(|name| name.resource == CLAIMS).collect();
 
-    for (name, object) in &all {
-        let known = object.owners.iter().filter_map(|uid| Some((uid.clone(), (*by_uid.get(uid)?).clone())));
-        owners.extend(known.clone());
-        for parent in known.map(|(_, owner)| owner).chain(name.containers()) {
+    for (name, object) in &objects {
+        let existing_owners = object.owners.iter().filter_map(|uid| Some((uid.clone(), (*by_uid.get(uid)?).clone())));
+        owners.extend(existing_owners.clone());
+        for parent in existing_owners.map(|(_, owner)| owner).chain(name.containers()) {
             children.entry(parent).or_default().push(name);
         }
         if let Details::BoundClaim { volume } = &object.details {
             children.entry(name.clone()).or_default().push(volume);
         }
         if let Details::StatefulSet(templates) = &object.details {
-            let own = claims.iter().filter(|claim| templates.ordinal(name, claim).is_some());
-            children.entry(name.clone()).or_default().extend(own);
+            let claims_of_set = claims.iter().filter(|claim| templates.ordinal(name, claim).is_some());
+            children.entry(name.clone()).or_default().extend(claims_of_set);
         }
     }
 
+    // Walk down from the target. Each list of children is removed when it is visited, so cycles end.
     let mut selected = BTreeSet::new();
     let mut pending = vec![&target];
     while let Some(name) = pending.pop() {
         selected.insert(name.clone());
         pending.extend(children.remove(name).unwrap_or_default());
     }
-    all.retain(|name, _| selected.contains(name));
+    objects.retain(|name, _| selected.contains(name));
 
     // A claim that is added later can name any of these as its owner.
-    owners.extend(all.iter().map(|(name, object)| (object.uid.clone(), name.clone())));
-    World { target, past: all, owners, ..World::default() }
+    owners.extend(objects.iter().map(|(name, object)| (object.uid.clone(), name.clone())));
+    World { target, past: objects, owners, ..World::default() }
 }

@@ -131,12 +131,18 @@ impl World {
         object.owners.iter().filter_map(|uid| self.owners.get(uid))
     }
 
-    /// Judges an object without regard to the others that are being restored.
+    /// Decides whether to restore one past `object`, by comparing it with the live cluster. Whether its dependencies
+    /// are restored is checked later, by [`Self::blocker`].
+    ///
+    /// `Skip` is an expected omission, and `Refuse` is a conflict for the operator to resolve. `empty_volumes` is the
+    /// flag that accepts claims without their old data.
     fn judge(&self, name: &Name, object: &Object, empty_volumes: bool) -> Verdict {
         let skip = |why: &str| Verdict::Skip(why.into());
         let refuse = |why: &str| Verdict::Refuse(why.into());
 
+        // `problem` says why the past object cannot be decrypted or decoded.
         match (self.live.get(name), &object.problem) {
+            // These are never restored, whatever exists now.
             _ if name.resource == "pods" && object.owners.is_empty() => {
                 skip("Pods are not restored, and no controller recreates this one")
             }
@@ -153,6 +159,7 @@ impl World {
             }
             (Some(live), _) if live.uid == object.uid => Verdict::Exists,
             (Some(_), _) if is_namespace_default(name) => skip("its controller has recreated it"),
+            // Without the past UID, it is unknown whether this is the same object.
             (Some(_), Some(_)) => skip("an object with its name exists"),
             (Some(_), None) if empty_volumes && name.resource == CLAIMS => skip("a newer claim takes its place"),
             (Some(_), None) => Verdict::Refuse(name_conflict(name)),
@@ -193,11 +200,13 @@ impl World {
         !self.live.contains_key(volume) && self.disks.get(volume) != Some(&true)
     }
 
-    /// Returns why an address, port or disk of the object cannot be used.
+    /// Returns why a deleted Service cannot have its cluster IPs and node ports back, or a deleted volume its disk.
+    /// Returns `None` if it can, and for all other objects.
     fn unavailable_resource(&self, name: &Name, details: &Details) -> Option<String> {
         match details {
             Details::Service { addresses, node_ports, .. } => {
                 for address in addresses {
+                    // Each allocated cluster IP has an IPAddress object.
                     if self.live.contains_key(&ip_name(*address)) {
                         return Some(format!("another Service has its cluster IP {address}"));
                     }
@@ -211,6 +220,7 @@ impl World {
                 Some(format!("its node port {port} is {cause}"))
             }
 
+            // `disks` says whether each disk still exists, and has no entry if that is unknown.
             Details::Volume { disk, .. } => match self.disks.get(name) {
                 None => Some(format!("its disk may be gone; if it exists, pass --disk-exists {}", name.name)),
                 Some(false) => Some("its disk is gone".into()),
@@ -228,40 +238,48 @@ impl World {
     }
 
     /// Returns the object with this name as it is after the undo, unless it is missing or terminating.
-    pub(super) fn outcome(&self, name: &Name, verdicts: &Verdicts) -> Option<&Object> {
+    pub(super) fn object_after_undo(&self, name: &Name, verdicts: &Verdicts) -> Option<&Object> {
         if verdicts.get(name).is_some_and(Verdict::is_write) {
             return self.past.get(name);
         }
         self.live.get(name).filter(|live| !live.is_terminating)
     }
 
-    /// Returns a new verdict if something that the object needs will be missing.
+    /// Checks that an object that is to be restored will have what it needs, given the `verdicts` so far: its
+    /// namespace, its CRD, an owner, and its claims or volume.
+    ///
+    /// Returns `None` if so, or else the `Skip` or `Refuse` verdict that replaces the object's own.
     fn blocker(&self, name: &Name, verdicts: &Verdicts) -> Option<Verdict> {
         let object = &self.past[name];
-        let missing = |needed: &Name| match (verdicts.get(needed), self.live.get(needed)) {
-            (Some(Verdict::Skip(_)), _) => Verdict::Skip(format!("it belongs to {needed}, which is skipped")),
-            (_, Some(live)) if live.is_terminating => Verdict::Refuse(format!("{needed} is still terminating")),
-            (Some(_), _) => Verdict::Refuse(format!("it needs {needed}, which is refused")),
+        // The object's verdict if `dependency` will not exist. A dependency without a verdict is not part of this undo.
+        let verdict_without = |dependency: &Name| match (verdicts.get(dependency), self.live.get(dependency)) {
+            (Some(Verdict::Skip(_)), _) => Verdict::Skip(format!("it belongs to {dependency}, which is skipped")),
+            (_, Some(live)) if live.is_terminating => Verdict::Refuse(format!("{dependency} is still terminating")),
+            (Some(_), _) => Verdict::Refuse(format!("it needs {dependency}, which is refused")),
             (None, _) => Verdict::Refuse(format!(
-                "{needed} was deleted too; undo that first: {}",
-                self.commands.undo(needed, &[])
+                "{dependency} was deleted too; undo that first: {}",
+                self.commands.undo(dependency, &[])
             )),
         };
 
+        // An object is skipped with its owners. `owners_of` omits those that were already gone at the past revision, so
+        // it can be empty for an owned object.
         let is_skipped = |owner: &Name| matches!(verdicts.get(owner), Some(Verdict::Skip(_)));
         let is_owned = !object.owners.is_empty();
         if is_owned && self.owners_of(object).all(is_skipped) {
             return Some(match self.owners_of(object).next() {
-                Some(owner) => missing(owner),
+                Some(owner) => verdict_without(owner),
                 None => Verdict::Skip("its owner was already deleted".into()),
             });
         }
 
-        // Its namespace and CRD must exist.
+        // Its namespace and CRD must exist, and the CRD must still store its kind and version.
         for container in name.containers() {
-            let Some(found) = self.outcome(&container, verdicts) else { return Some(missing(&container)) };
+            let Some(after_undo) = self.object_after_undo(&container, verdicts) else {
+                return Some(verdict_without(&container));
+            };
             let version = object.api_version.rsplit('/').next().unwrap_or_default();
-            if let Details::Crd { kind, stored_versions } = &found.details
+            if let Details::Crd { kind, stored_versions } = &after_undo.details
                 && (*kind != object.kind || !stored_versions.iter().any(|stored| stored == version))
             {
                 return Some(Verdict::Refuse(format!(
@@ -272,20 +290,21 @@ impl World {
         }
 
         // The garbage collector deletes an object whose owners are all gone.
-        let will_exist =
-            |name: &Name, uid: &String| self.outcome(name, verdicts).is_some_and(|found| found.uid == *uid);
+        let will_exist = |name: &Name, uid: &String| {
+            self.object_after_undo(name, verdicts).is_some_and(|after_undo| after_undo.uid == *uid)
+        };
         let will_have_owner =
             object.owners.iter().any(|uid| self.owners.get(uid).is_some_and(|owner| will_exist(owner, uid)));
         if is_owned && !will_have_owner {
-            return self.owners_of(object).find(|owner| !is_skipped(owner)).map(missing);
+            return self.owners_of(object).find(|owner| !is_skipped(owner)).map(verdict_without);
         }
 
         match &object.details {
             // Without a claim that names it, the volume would be released, and its disk deleted.
             Details::Volume { claim: Some((claim, uid)), is_retained: false, .. } => {
-                match self.outcome(claim, verdicts).filter(|found| found.uid == *uid) {
-                    None => Some(missing(claim)),
-                    Some(found) if found.details == (Details::BoundClaim { volume: name.clone() }) => None,
+                match self.object_after_undo(claim, verdicts).filter(|after_undo| after_undo.uid == *uid) {
+                    None => Some(verdict_without(claim)),
+                    Some(after_undo) if after_undo.details == (Details::BoundClaim { volume: name.clone() }) => None,
                     Some(_) => Some(Verdict::Skip(format!("{claim} no longer uses it"))),
                 }
             }
@@ -304,32 +323,39 @@ impl World {
         self.past.keys().find(|claim| {
             let Some(ordinal) = templates.ordinal(set, claim) else { return false };
             let is_refused = matches!(verdicts[*claim], Verdict::Refuse(_));
-            let would_be_created = templates.ordinals.contains(&ordinal) && self.outcome(claim, verdicts).is_none();
+            let would_be_created =
+                templates.ordinals.contains(&ordinal) && self.object_after_undo(claim, verdicts).is_none();
             is_refused || would_be_created
         })
     }
 
+    /// Returns why a restored claim with this UID could not safely bind to its former `volume`, or `None` if it can.
     fn binding_problem(&self, claim_uid: &str, volume: &Name, verdicts: &Verdicts) -> Option<String> {
+        // The volume was deleted, and its disk is not known to exist.
         if self.lacks_disk(volume) {
+            // The backups have the volume, and the state of its disk is unknown.
             let may_exist = self.past.contains_key(volume) && !self.disks.contains_key(volume);
-            let otherwise = "--empty-volumes gives the claim a new, empty volume";
+            let alternative = "--empty-volumes gives the claim a new, empty volume";
             return Some(if may_exist {
                 format!(
-                    "{volume} was deleted; if its disk exists, pass --disk-exists {}; if not, {otherwise}",
+                    "{volume} was deleted; if its disk exists, pass --disk-exists {}; if not, {alternative}",
                     volume.name
                 )
             } else {
-                format!("{volume} was deleted; {otherwise}")
+                format!("{volume} was deleted; {alternative}")
             });
         }
 
-        match (verdicts.get(volume), self.live.get(volume).map(|live| &live.details)) {
-            (_, Some(Details::Volume { claim: Some((other, uid)), .. })) if uid.is_empty() => {
-                Some(format!("{volume} is reserved for a new {other}; remove its claimRef"))
+        let live_volume = self.live.get(volume).map(|live| &live.details);
+        match (verdicts.get(volume), live_volume) {
+            // A claimRef without a UID reserves the volume for a claim of that name.
+            (_, Some(Details::Volume { claim: Some((claim, uid)), .. })) if uid.is_empty() => {
+                Some(format!("{volume} is reserved for a new {claim}; remove its claimRef"))
             }
-            (_, Some(Details::Volume { claim: Some((other, uid)), .. })) if uid != claim_uid => {
-                Some(format!("{volume} now belongs to {other}"))
+            (_, Some(Details::Volume { claim: Some((claim, uid)), .. })) if uid != claim_uid => {
+                Some(format!("{volume} now belongs to {claim}"))
             }
+            // It still refers to the deleted claim, and its reclaim policy is not Retain.
             (_, Some(Details::Volume { claim: Some(_), is_retained: false, .. })) => {
                 let patch = r#"{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}"#;
                 Some(format!(

@@ -16,6 +16,9 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The last deletion of each claim and volume that began before the undo's revision.
 type Earlier = BTreeMap<Name, Deletion>;
 
+/// Adds to `world.past` and `values` the claims and volumes that the undo needs, but that were already terminating or
+/// deleted at `revision`. Without them, a restored `StatefulSet` would start with empty volumes.
+///
 /// `volumes` has all the volumes of that revision.
 pub(super) async fn complete(
     cluster: &Cluster,
@@ -24,32 +27,35 @@ pub(super) async fn complete(
     world: &mut World,
     values: &mut Values,
 ) -> Result<()> {
-    let mut earlier = Earlier::new();
+    // The last deletion of each claim and volume that began before the revision.
+    let mut earlier_deletions = Earlier::new();
     let has_claim_templates = stateful_sets(world).any(|(.., templates)| !templates.names.is_empty());
     if has_claim_templates {
-        for (name, all) in deletions::of_storage(cluster).await? {
-            if let Some(last) = all.into_iter().rfind(|deletion| deletion.before < revision) {
-                earlier.insert(name, last);
+        for (name, history) in deletions::of_storage(cluster).await? {
+            if let Some(last) = history.into_iter().rfind(|deletion| deletion.before < revision) {
+                earlier_deletions.insert(name, last);
             }
         }
     }
 
     if [CLAIMS, VOLUMES].contains(&world.target.resource.as_str()) {
-        revive(&world.target.clone(), None, world, values)?;
+        include_as_undeleted(&world.target.clone(), None, world, values)?;
     }
-    for claim in needed_claims(world, &earlier) {
-        if let Some(deletion) = earlier.get(&claim) {
+    for claim in needed_claims(world, &earlier_deletions) {
+        if let Some(deletion) = earlier_deletions.get(&claim) {
             report_replacement(world, &claim, deletion);
         }
-        revive(&claim, earlier.get(&claim), world, values)?;
+        include_as_undeleted(&claim, earlier_deletions.get(&claim), world, values)?;
     }
+    // This comes after the claims, because those that were just added need their volumes too.
     for volume in needed_volumes(world) {
         if let Some(object) = volumes.get(&volume) {
             world.past.insert(volume.clone(), object.clone());
         }
-        revive(&volume, earlier.get(&volume), world, values)?;
+        include_as_undeleted(&volume, earlier_deletions.get(&volume), world, values)?;
     }
 
+    // Set Released volumes to Retain, or their disks would be deleted as soon as they are restored.
     retain_released(world, values)
 }
 
@@ -112,7 +118,12 @@ fn report_replacement(world: &World, claim: &Name, deletion: &Deletion) {
 }
 
 /// Selects an object as it was before its deletion.
-fn revive(name: &Name, deletion: Option<&Deletion>, world: &mut World, values: &mut Values) -> Result<()> {
+fn include_as_undeleted(
+    name: &Name,
+    deletion: Option<&Deletion>,
+    world: &mut World,
+    values: &mut Values,
+) -> Result<()> {
     if let Some(deletion) = deletion
         && !world.past.contains_key(name)
     {

@@ -37,3 +37,8 @@ pub(in crate::deploy::maintenance) fn pause(world: &World, force: bool, dry_run:
     };
     Ok(Step::Apply(Action::PauseEtcd { through: controller.address, force, dry_run }))
 }
+
+/// Like [`pause`], for a real pause that does not override a refusal by e2d.
+pub(in crate::deploy::maintenance) fn pause_for_final_snapshot(world: &World) -> Plan {
+    pause(world, false, false)
+}

@@ -8,6 +8,11 @@ use crate::deploy::maintenance::world::{EtcdState, Problem, World};
 use crate::deploy::operation::{Pause, Phase, Record};
 use control_plane_aws::Size;
 
+/// Returns the next step of `pause`, or as `Err` the reason to wait. It is called again after every step.
+///
+/// The `Draining` phase stops the workers, then pauses etcd with a final snapshot. `Stopping` scales the controllers to
+/// 0. `applied` has this run's actions so far. `force` pauses even if a lifecycle rule of the bucket endangers the
+/// backups.
 pub(in crate::deploy::maintenance) fn next(world: &World, record: &Record, applied: &[Action], force: bool) -> Plan {
     if let Err(problem) = preconditions(world, record) {
         return Ok(Step::Refuse(problem));
@@ -17,12 +22,13 @@ pub(in crate::deploy::maintenance) fn next(world: &World, record: &Record, appli
     let record_with = |pause| Record { started: true, pause: Some(pause), roll: None };
     let save = |pause| Ok(Step::Save(record_with(pause)));
 
+    // Start from the beginning if no pause is recorded, or if the cluster was scaled or resumed since.
     let Some(pause) = record.pause.as_ref().filter(|pause| is_current(world, pause)) else {
         // Find out whether e2d would refuse before any workload is stopped.
-        let is_checked = applied.iter().any(|action| matches!(action, Action::PauseEtcd { .. }));
-        let needs_dry_run = !is_checked && !world.is_scaled_to_zero() && etcd::pausing(world).is_none();
+        let has_asked_e2d = applied.iter().any(|action| matches!(action, Action::PauseEtcd { .. }));
+        let needs_dry_run = !has_asked_e2d && !world.is_scaled_to_zero() && etcd::pausing(world).is_none();
         if needs_dry_run {
-            return etcd::pause(world, force, true);
+            return etcd::pause(world, force, needs_dry_run);
         }
         return save(begin_pause(world, record.pause.clone().unwrap_or_default()));
     };
@@ -34,22 +40,25 @@ pub(in crate::deploy::maintenance) fn next(world: &World, record: &Record, appli
 
         let snapshot = match etcd::snapshot(world) {
             Some(snapshot) => Some(snapshot.clone()),
+            // No controller is left to take a snapshot, so keep that of an earlier pause, if any.
             None if world.is_scaled_to_zero() => pause.snapshot.clone(),
+            // Request the real pause, or wait for its snapshot.
             None => return etcd::pause(world, force, false),
         };
         return save(Pause { phase: Phase::Stopping, snapshot, ..pause.clone() });
     }
 
     // The workers are stopped and etcd is paused, so the controllers can stop.
-    let groups = world.groups();
-    if let Some(step) = groups.iter().find_map(capacity::unprotect) {
+    let controller_groups = world.groups();
+    // Scale-in protection would keep an instance running in a group of size 0.
+    if let Some(step) = controller_groups.iter().find_map(capacity::unprotect) {
         return Ok(step);
     }
-    if let Some(group) = groups.iter().find(|group| group.size.desired > 0) {
+    if let Some(group) = controller_groups.iter().find(|group| group.size.desired > 0) {
         return Ok(Step::Apply(Action::SetCapacity { group: group.name.clone(), desired: 0 }));
     }
 
-    groups.iter().try_for_each(capacity::require_empty)?;
+    controller_groups.iter().try_for_each(capacity::require_empty)?;
     Ok(Step::Finish(record_with(Pause { phase: Phase::Paused, ..pause.clone() })))
 }
 

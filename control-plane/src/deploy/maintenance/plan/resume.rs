@@ -8,6 +8,10 @@ use crate::deploy::maintenance::world::{Controller, EtcdState, Problem, World};
 use crate::deploy::maintenance::{health, skew};
 use crate::deploy::operation::{Pause, Phase, Record};
 
+/// Returns the next step of `resume`, or as `Err` the reason to wait. It is called again after every step.
+///
+/// The steps start the controllers, resume etcd, restore the node groups' sizes, and clear the recorded pause. The
+/// resume finishes once all machines are healthy. `force` ignores failed preconditions, such as version skew.
 pub(in crate::deploy::maintenance) fn next(world: &World, record: &Record, force: bool) -> Plan {
     let pause = record.pause.clone().unwrap_or_default();
     if let Err(problem) = preconditions(world, &pause)
@@ -16,10 +20,11 @@ pub(in crate::deploy::maintenance) fn next(world: &World, record: &Record, force
         return Ok(Step::Refuse(problem));
     }
 
-    let sizes = agents::sizes_to_restore(world, &pause);
-    let is_recorded = pause.phase == Phase::Resuming && pause.agents == sizes;
+    // Before changing anything, record that a resume is under way, and which groups it has yet to resize.
+    let sizes_to_restore = agents::sizes_to_restore(world, &pause);
+    let is_recorded = pause.phase == Phase::Resuming && pause.agents == sizes_to_restore;
     if record.pause.is_some() && !is_recorded {
-        let pause = Pause { phase: Phase::Resuming, agents: sizes, ..pause };
+        let pause = Pause { phase: Phase::Resuming, agents: sizes_to_restore, ..pause };
         return Ok(Step::Save(Record { pause: Some(pause), ..record.clone() }));
     }
 
@@ -37,10 +42,10 @@ pub(in crate::deploy::maintenance) fn next(world: &World, record: &Record, force
     // Workloads need not wait for a zone that has no capacity.
     let is_api_serving = world.nodes.is_ok() && world.controllers.iter().any(Controller::is_serving);
     if is_api_serving {
-        if let Some((group, size)) = sizes.into_iter().next() {
+        if let Some((group, size)) = sizes_to_restore.into_iter().next() {
             return Ok(Step::Apply(Action::Resize { group, size }));
         }
-        if let Some(action) = tidy_nodes(world) {
+        if let Some(action) = delete_or_uncordon_nodes(world) {
             return Ok(Step::Apply(action));
         }
         // From here on, `roll` must be able to replace a controller that stays unhealthy.
@@ -49,6 +54,7 @@ pub(in crate::deploy::maintenance) fn next(world: &World, record: &Record, force
         }
     }
 
+    // Nothing can be changed now. Each check that fails is a reason to wait.
     let unhealthy = world.controllers.iter().filter_map(|controller| health::controller(world, controller).err());
     Problem::of_machines(unhealthy)?;
     world.node_groups.iter().try_for_each(|node_group| health::capacity(world, node_group))?;
@@ -77,7 +83,7 @@ fn preconditions(world: &World, pause: &Pause) -> Result<(), Problem> {
     }
 }
 
-fn tidy_nodes(world: &World) -> Option<Action> {
+fn delete_or_uncordon_nodes(world: &World) -> Option<Action> {
     let replaced = world.replaced_nodes();
     if !replaced.is_empty() {
         return Some(Action::DeleteNodes(replaced));

@@ -79,6 +79,12 @@ fn remainder(world: &World, mut roll: Roll) -> Option<Roll> {
     (roll != Roll::default()).then_some(roll)
 }
 
+/// Returns the next step of `roll`, or as `Err` the reason to wait. It is called again after every step, and `applied`
+/// has this run's actions so far.
+///
+/// Controllers are replaced one at a time: record the replacement, drain and terminate the old instance, launch the new
+/// one, delete the old Node, and check that the cluster stays healthy for the soak period. The old instance goes first,
+/// because the new one needs its ENI.
 pub(in crate::deploy::maintenance) fn next(
     world: &World,
     record: &Record,
@@ -97,6 +103,7 @@ pub(in crate::deploy::maintenance) fn next(
     // The workers follow once no controller is left to replace.
     let Some(controller) = roll_order(world, record, options).into_iter().next() else {
         let step = workers::next(world, record, &roll, applied, options)?;
+        // Work outside the scope of this run stays in the record.
         let finish = || Step::Finish(Record { roll: remainder(world, roll.clone()), ..record.clone() });
         return Ok(step.unwrap_or_else(finish));
     };
@@ -107,19 +114,20 @@ pub(in crate::deploy::maintenance) fn next(
         Ok(Step::Save(record_with(Some(Replacement { group, instance, is_retry }))))
     };
     let current = record.replacement().filter(|current| current.group == controller.group.name);
-    let is_terminated = current.is_some_and(|current| controller.instance() != Some(&current.instance));
+    let is_old_instance_gone = current.is_some_and(|current| controller.instance() != Some(&current.instance));
 
-    let allowed = skew::check(world, &world.target_version).and_then(|()| health::scaling(&controller.group));
-    if let Err(problem) = allowed
-        && !is_terminated
-    {
-        return Ok(Step::Refuse(problem));
-    }
-    if !is_terminated {
+    // These checks only guard the termination. After it, the replacement must be completed regardless.
+    if !is_old_instance_gone {
+        let allowed = skew::check(world, &world.target_version).and_then(|()| health::scaling(&controller.group));
+        if let Err(problem) = allowed {
+            return Ok(Step::Refuse(problem));
+        }
+
         // During a zone outage, a replacement may not launch, or the cluster may lose another controller.
         world.controllers.iter().try_for_each(health::ec2)?;
     }
 
+    // A replacement starts only if the cluster stays healthy without this controller.
     let Some(current) = current else {
         check_removable(world, controller)?;
         return begin_replacement(false);
@@ -129,19 +137,20 @@ pub(in crate::deploy::maintenance) fn next(
     if controller.group.size.desired == 0 {
         return capacity::launch(controller);
     }
-    if !is_terminated {
-        return retire(world, controller, current, applied, options);
+    if !is_old_instance_gone {
+        return drain_and_terminate(world, controller, current, applied, options);
     }
 
-    // The operator has changed the configuration since this replacement was launched.
+    // The operator has changed the configuration since this replacement was launched, so replace it again.
     if controller.group.is_outdated() {
         return begin_replacement(true);
     }
 
+    // Wait for the new instance to become healthy.
     health::controller(world, controller).map_err(with_recovery_hint)?;
-    let replaced = world.replaced_nodes();
-    if !replaced.is_empty() {
-        return Ok(Step::Apply(Action::DeleteNodes(replaced)));
+    let old_nodes = world.replaced_nodes();
+    if !old_nodes.is_empty() {
+        return Ok(Step::Apply(Action::DeleteNodes(old_nodes)));
     }
 
     health::cluster(world, None)?;
@@ -154,31 +163,35 @@ fn check_removable(world: &World, controller: &Controller) -> Result<(), Problem
     health::cluster(world, has_failed.then_some(controller))
 }
 
-fn retire(
+/// Returns the next step in removing a controller's old instance, or as `Err` the reason to wait: drain its Node if it
+/// still works, then terminate it. A cluster's only controller also pauses etcd before it is terminated.
+fn drain_and_terminate(
     world: &World,
     controller: &Controller,
-    current: &Replacement,
+    replacement: &Replacement,
     applied: &[Action],
     options: RollOptions<'_>,
 ) -> Plan {
-    let terminate = Ok(Step::Apply(Action::Terminate(current.instance.clone())));
-    let is_sole = world.controllers.len() == 1;
+    let terminate = Ok(Step::Apply(Action::Terminate(replacement.instance.clone())));
+    let is_only_controller = world.controllers.len() == 1;
 
-    if is_sole && *controller.state() != EtcdState::Serving {
+    // etcd has stopped, either for the pause that is requested below or because it failed.
+    if is_only_controller && *controller.state() != EtcdState::Serving {
         // If a failed replacement never served, the previous final snapshot is still complete. If it did serve, its
         // termination hook stores the last delta.
-        let has_failed = current.is_retry && controller.api.is_err() && etcd::pausing(world).is_none();
-        let may_terminate = has_failed || etcd::snapshot(world).is_some();
-        return if may_terminate { terminate } else { etcd::pause(world, false, false) };
+        let is_failed_replacement = replacement.is_retry && controller.api.is_err() && etcd::pausing(world).is_none();
+        let may_terminate = is_failed_replacement || etcd::snapshot(world).is_some();
+        return if may_terminate { terminate } else { etcd::pause_for_final_snapshot(world) };
     }
 
+    // Wait until the cluster is healthy enough to lose this controller.
     check_removable(world, controller)?;
     if let Some(node) = world.node_of(controller)
         && node.is_ready
         && controller.is_serving()
     {
         // Pods that need a controller have nowhere to go if there is only one.
-        let removal = if options.disable_eviction || is_sole { Removal::Delete } else { Removal::Evict };
+        let removal = if options.disable_eviction || is_only_controller { Removal::Delete } else { Removal::Evict };
         let drain = Action::drain(node, removal);
         if !applied.contains(&drain) {
             return Ok(Step::Apply(drain));
@@ -186,7 +199,7 @@ fn retire(
     }
 
     // A sole controller's data survives only in the backups, so it first pauses for a final snapshot.
-    if is_sole { etcd::pause(world, false, false) } else { terminate }
+    if is_only_controller { etcd::pause_for_final_snapshot(world) } else { terminate }
 }
 
 fn with_recovery_hint(problem: Problem) -> Problem {

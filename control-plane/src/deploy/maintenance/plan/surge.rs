@@ -39,11 +39,15 @@ pub(super) enum Next {
 }
 
 /// Returns whether a roll has to replace a worker.
-pub(super) fn is_due(worker: &Worker<'_>, forced: &[String]) -> bool {
+pub(super) fn needs_replacement(worker: &Worker<'_>, forced: &[String]) -> bool {
     worker.is_outdated || forced.contains(&worker.instance.id)
 }
 
 impl Replacing<'_> {
+    /// Returns the next step in replacing one worker, or as `Err` the reason to wait.
+    ///
+    /// A surge records the group's size, grows the group by one, terminates one worker, and cleans up. `surge` is that
+    /// record, with the sizes from before the growth, or `None` if none has started.
     pub(super) fn next(&self, surge: Option<&Surge>) -> Result<Next, Problem> {
         let Size { min, max, desired } = self.group.size;
         let Some(surge) = surge else {
@@ -51,6 +55,7 @@ impl Replacing<'_> {
             return Ok(Next::Save(Surge { desired, max, ..Surge::default() }));
         };
 
+        // A worker has been chosen for termination.
         if let Some(id) = &surge.instance {
             if !surge.is_terminated && self.applied.contains(&Action::Terminate(id.clone())) {
                 return Ok(Next::Save(Surge { is_terminated: true, ..surge.clone() }));
@@ -65,14 +70,17 @@ impl Replacing<'_> {
         }
 
         let workers = self.world.workers_of(self.node_group);
+        // An instance that a raised minimum requires is not a spare one.
         let has_grown = desired > surge.desired.max(min);
         if has_grown {
-            return self.retire(surge, &workers);
+            return self.remove_one_worker(surge, &workers);
         }
 
+        // The group has no extra worker. End the surge if its recorded sizes are stale, if it was abandoned, or if
+        // nothing is left to replace.
         let is_resized = (desired, max) != (surge.desired, surge.max);
-        let has_due_worker = || workers.iter().any(|worker| is_due(worker, self.forced));
-        if is_resized || surge.is_abandoned || !has_due_worker() {
+        let has_worker_to_replace = || workers.iter().any(|worker| needs_replacement(worker, self.forced));
+        if is_resized || surge.is_abandoned || !has_worker_to_replace() {
             return Ok(self.end(surge));
         }
         Ok(Next::Apply(self.grow(&workers)))
@@ -96,7 +104,7 @@ impl Replacing<'_> {
         }
         // If the new worker fails, the `up` that fixes it resets the maximum. Auto Scaling would then terminate the
         // worker with the oldest launch template version, and keep the failed one.
-        let exposed = workers.iter().filter(|one| is_due(one, self.forced) && one.ready_node().is_some());
+        let exposed = workers.iter().filter(|one| needs_replacement(one, self.forced) && one.ready_node().is_some());
         let instances: Vec<String> =
             exposed.filter(|one| !one.instance.protected).map(|one| one.instance.id.clone()).collect();
         let protect = (!instances.is_empty()).then(|| Action::Protect { group: group.clone(), instances });
@@ -104,8 +112,12 @@ impl Replacing<'_> {
         protect.filter(|protect| !self.applied.contains(protect)).unwrap_or(resize)
     }
 
-    /// Takes one worker out of the grown group, once the others can do its work.
-    fn retire(&self, surge: &Surge, workers: &[Worker<'_>]) -> Result<Next, Problem> {
+    /// Returns the next step in taking one worker out of a group that has grown by one: record the choice, remove its
+    /// scale-in protection, drain it, and terminate it.
+    ///
+    /// `Err` is a reason to wait, such as that the extra worker has not launched or an up-to-date one is not healthy
+    /// yet.
+    fn remove_one_worker(&self, surge: &Surge, workers: &[Worker<'_>]) -> Result<Next, Problem> {
         self.check_cluster()?;
         health::launched(self.world, self.node_group, surge.desired + 1).map_err(with_recovery_hint)?;
 
@@ -113,12 +125,14 @@ impl Replacing<'_> {
         let id = &chosen.instance.id;
         let others = || workers.iter().filter(|worker| worker.instance.id != *id);
 
-        let up_to_date = others().filter(|worker| !is_due(worker, self.forced));
+        let up_to_date = others().filter(|worker| !needs_replacement(worker, self.forced));
         let unhealthy = up_to_date.filter_map(|worker| health::worker(self.world, worker).err());
         Problem::of_machines(unhealthy).map_err(with_recovery_hint)?;
 
-        if is_last_for_volumes(chosen, surge, workers) {
-            return Ok(if is_due(chosen, self.forced) { self.grow_further(surge) } else { self.end(surge) });
+        // Pods with volumes cannot move to another zone. If this worker must go, add another in the hope that it
+        // launches in the same zone. Otherwise, keep it.
+        if is_last_in_volume_zone(chosen, surge, workers) {
+            return Ok(if needs_replacement(chosen, self.forced) { self.grow_further(surge) } else { self.end(surge) });
         }
 
         // The termination handler cordons a Spot worker two minutes before it is gone.
@@ -132,6 +146,7 @@ impl Replacing<'_> {
         let is_choice_recorded = surge.instance.as_ref() == Some(id);
         if !is_choice_recorded {
             let mut surge = Surge { instance: Some(id.clone()), ..surge.clone() };
+            // The drain detaches the volumes, so remember that their zone needs a worker.
             if let Some(zone) = chosen.zone()
                 && has_volumes(chosen)
             {
@@ -146,6 +161,7 @@ impl Replacing<'_> {
             return Ok(Next::Apply(unprotect));
         }
 
+        // There is no drain if this run has already done it, or if the Node is missing or not Ready.
         let action = self.drain(chosen.node).unwrap_or_else(|| Action::Terminate(id.clone()));
         Ok(Next::Apply(action))
     }
@@ -164,17 +180,19 @@ impl Replacing<'_> {
     /// workers, so that Auto Scaling need not rebalance. If none is outdated, chooses an up-to-date one, because the
     /// group must still shrink.
     fn choose<'a>(&self, surge: &Surge, workers: &'a [Worker<'a>]) -> Option<&'a Worker<'a>> {
-        workers.iter().filter(|worker| !(surge.is_abandoned && is_due(worker, self.forced))).min_by_key(|worker| {
-            (
-                !is_due(worker, self.forced),
-                is_last_for_volumes(worker, surge, workers),
-                worker.ready_node().is_some(),
-                health::target(self.world, worker).is_ok(),
-                !worker.node.is_some_and(|node| node.is_cordoned),
-                Reverse(workers.iter().filter(|other| other.zone() == worker.zone()).count()),
-                worker.instance.id.clone(),
-            )
-        })
+        workers.iter().filter(|worker| !(surge.is_abandoned && needs_replacement(worker, self.forced))).min_by_key(
+            |worker| {
+                (
+                    !needs_replacement(worker, self.forced),
+                    is_last_in_volume_zone(worker, surge, workers),
+                    worker.ready_node().is_some(),
+                    health::target(self.world, worker).is_ok(),
+                    !worker.node.is_some_and(|node| node.is_cordoned),
+                    Reverse(workers.iter().filter(|other| other.zone() == worker.zone()).count()),
+                    worker.instance.id.clone(),
+                )
+            },
+        )
     }
 
     /// Drains a Node once per run. Pods on a Node that is not Ready would never finish terminating.
@@ -211,7 +229,8 @@ impl Replacing<'_> {
     /// Restores the maximum size, uncordons drained workers that are staying, and resumes the outer surge.
     fn end(&self, surge: &Surge) -> Next {
         let workers = self.world.workers_of(self.node_group);
-        let staying = workers.iter().filter(|worker| !is_due(worker, self.forced)).filter_map(|worker| worker.node);
+        let staying =
+            workers.iter().filter(|worker| !needs_replacement(worker, self.forced)).filter_map(|worker| worker.node);
         let drained: Vec<String> = staying.filter(|node| node.is_drained).map(|node| node.name.clone()).collect();
         let uncordon = (!drained.is_empty()).then_some(Action::Uncordon(drained));
         if let Some(action) = self.restore_max(surge).or(uncordon) {
@@ -221,8 +240,9 @@ impl Replacing<'_> {
             let volume_zones = surge.volume_zones.clone();
             return Next::Save(Surge { volume_zones, is_abandoned: surge.is_abandoned, ..*outer });
         }
-        let is_stuck =
-            |worker: &&Worker<'_>| is_due(worker, self.forced) && is_last_for_volumes(worker, surge, &workers);
+        let is_stuck = |worker: &&Worker<'_>| {
+            needs_replacement(worker, self.forced) && is_last_in_volume_zone(worker, surge, &workers)
+        };
         Next::Done(workers.iter().filter(|_| surge.is_abandoned).find(is_stuck).map(stranded))
     }
 
@@ -241,7 +261,7 @@ fn has_volumes(worker: &Worker<'_>) -> bool {
 }
 
 /// Returns whether Pods with volumes would have no worker in their zone without this one.
-fn is_last_for_volumes(worker: &Worker<'_>, surge: &Surge, workers: &[Worker<'_>]) -> bool {
+fn is_last_in_volume_zone(worker: &Worker<'_>, surge: &Surge, workers: &[Worker<'_>]) -> bool {
     let Some(zone) = worker.zone().filter(|_| worker.ready_node().is_some()) else { return false };
     let takes_over = |other: &Worker<'_>| {
         other.instance.id != worker.instance.id

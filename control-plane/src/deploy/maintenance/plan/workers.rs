@@ -11,10 +11,14 @@ use crate::deploy::operation::{Record, Roll};
 /// Lists the workers left to replace.
 pub(crate) fn workers_to_replace<'a>(world: &'a World, record: &Record, options: RollOptions<'_>) -> Vec<Worker<'a>> {
     let forced = roll::forced(world, record, options);
-    world.workers().filter(|worker| options.scope.has(worker.node_group) && surge::is_due(worker, &forced)).collect()
+    world
+        .workers()
+        .filter(|worker| options.scope.has(worker.node_group) && surge::needs_replacement(worker, &forced))
+        .collect()
 }
 
-/// Returns `None` once all selected node groups are up to date. `roll` is the record's roll, or a new one.
+/// Returns the next step in replacing the workers, one node group at a time, or `None` once all selected groups are up
+/// to date. `Err` is a reason to wait. `roll` is the record's roll, or a new one.
 pub(super) fn next(
     world: &World,
     record: &Record,
@@ -23,10 +27,13 @@ pub(super) fn next(
     options: RollOptions<'_>,
 ) -> Result<Option<Step>, Problem> {
     let selected = || world.node_groups.iter().filter(|node_group| options.scope.has(node_group));
+    // During an upgrade, `up` pins the groups to their old launch template version, so that no kubelet is newer than an
+    // API server. Unpin them first.
     if selected().any(|node_group| node_group.is_held) {
         return release(world, record, roll).map(Some);
     }
 
+    // Auto Scaling can lag behind that stack update, and the old workers would then look up to date.
     for node_group in selected() {
         let version_in_use = world.group_of(node_group)?.template_version.as_ref();
         let uses_new_version = version_in_use == Some(&node_group.template_version);
@@ -36,9 +43,13 @@ pub(super) fn next(
         }
     }
 
-    let is_started = |node_group: &&NodeGroup| roll.surges.contains_key(&node_group.group);
-    let is_due = |group: &&NodeGroup| world.workers_of(group).iter().any(|one| surge::is_due(one, &roll.forced));
-    let Some(node_group) = selected().find(is_started).or_else(|| selected().find(is_due)) else { return Ok(None) };
+    // Finish a replacement in progress (a surge) before starting one in another group.
+    let has_surge = |node_group: &&NodeGroup| roll.surges.contains_key(&node_group.group);
+    let has_worker_to_replace =
+        |group: &&NodeGroup| world.workers_of(group).iter().any(|one| surge::needs_replacement(one, &roll.forced));
+    let Some(node_group) = selected().find(has_surge).or_else(|| selected().find(has_worker_to_replace)) else {
+        return Ok(None);
+    };
 
     let group = world.group_of(node_group)?;
     if let Err(problem) = skew::new_workers(world).and_then(|()| health::scaling(group)) {
@@ -48,13 +59,15 @@ pub(super) fn next(
     let removal = if options.disable_eviction { Removal::Delete } else { Removal::Evict };
     let replacing = Replacing { world, node_group, group, forced: &roll.forced, applied, removal };
     let mut roll = roll.clone();
-    let mut failure = None;
-    match replacing.next(roll.surges.get(&group.name))? {
+    let failure = match replacing.next(roll.surges.get(&group.name))? {
         Next::Apply(action) => return Ok(Some(Step::Apply(action))),
-        Next::Save(surge) => roll.surges.insert(group.name.clone(), surge),
+        Next::Save(surge) => {
+            roll.surges.insert(group.name.clone(), surge);
+            None
+        }
         Next::Done(problem) => {
-            failure = problem;
-            roll.surges.remove(&group.name)
+            roll.surges.remove(&group.name);
+            problem
         }
     };
 

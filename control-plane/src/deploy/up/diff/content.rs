@@ -106,9 +106,13 @@ pub(super) fn flatten(path: &str, value: &Value, into: &mut Vec<(String, Content
     }
 }
 
+/// Appends a JSON array to `into` as pairs of path and value, for comparison with another template.
+///
+/// IAM statements, audit rules and lists of scalars each become one entry. Other items are flattened recursively under
+/// `path[label]`. The label is the item's name if all have one, so that an insertion does not shift the rest.
 fn flatten_list(path: &str, list: &[Value], into: &mut Vec<(String, Content)>) {
     // The field that identifies the items, if all of them have it.
-    let key = ITEM_KEYS.into_iter().find(|key| list.iter().all(|item| item[key].is_string()));
+    let id_field = ITEM_KEYS.into_iter().find(|id_field| list.iter().all(|item| item[id_field].is_string()));
     if list.is_empty() {
         return;
     }
@@ -121,18 +125,20 @@ fn flatten_list(path: &str, list: &[Value], into: &mut Vec<(String, Content)>) {
         into.push((path.into(), Content::List(values)));
     } else {
         for (index, item) in list.iter().enumerate() {
-            let label = match key {
-                Some(key) => text(&item[key]),
+            let label = match id_field {
+                Some(id_field) => text(&item[id_field]),
                 None => index.to_string(),
             };
             let path = format!("{path}[{label}]");
 
+            // The identifying field is already in the path.
             let mut item = item.clone();
-            if let (Some(object), Some(key)) = (item.as_object_mut(), key) {
-                object.remove(key);
+            if let (Some(object), Some(id_field)) = (item.as_object_mut(), id_field) {
+                object.remove(id_field);
             }
 
-            let is_tag = key == Some("Key") && item["Value"].is_string();
+            // Show an AWS tag as `Tags[Name]`, not as `Tags[Name].Value`.
+            let is_tag = id_field == Some("Key") && item["Value"].is_string();
             if is_tag {
                 let value = text(&item["Value"]);
                 item = match &item["PropagateAtLaunch"] {

@@ -44,34 +44,36 @@ impl Setting {
         Self { name: Some(name.into()), ..self }
     }
 
-    fn outline(self, name: impl Into<String>) -> Self {
+    fn key_setting(self, name: impl Into<String>) -> Self {
         Self { is_outline: true, ..self.named(name) }
     }
 
-    fn following(self, name: impl Into<String>) -> Self {
+    fn derived_from(self, name: impl Into<String>) -> Self {
         Self { follows: Some(name.into()), ..self }
     }
 }
 
-/// `scripts` holds the settings that did not fit into user data, by URL.
+/// Flattens a CloudFormation template into the settings that `plan` compares, keyed by logical ID (or section) and
+/// property path. `scripts` holds the boot settings that did not fit into user data, by URL.
 pub(super) fn read(template: &Template, scripts: &BTreeMap<String, String>) -> Settings {
     let mut settings = Settings::new();
     for resource in template.resources().filter(|resource| resource.kind != SECURITY_GROUP_RULE) {
-        let own = of_resource(template, &resource, scripts);
-        settings.extend(own.into_iter().map(|(path, setting)| ((resource.id.to_owned(), path), setting)));
+        let resource_settings = of_resource(template, &resource, scripts);
+        settings.extend(resource_settings.into_iter().map(|(path, setting)| ((resource.id.to_owned(), path), setting)));
     }
 
+    // A security group's rules form one setting, whether they are inline or separate resources.
     let mut rules = BTreeMap::<String, Vec<String>>::new();
     for rule in template.rules() {
         rules.entry(rule.group.clone()).or_default().push(rule.to_string());
     }
     for (group, lines) in rules {
-        let setting = Setting::new(Content::Lines(lines)).outline(format!("{group} ingress"));
+        let setting = Setting::new(Content::Lines(lines)).key_setting(format!("{group} ingress"));
         settings.insert((group, "SecurityGroupIngress".into()), setting);
     }
 
     if let Some(domains) = domains(template) {
-        let setting = Setting::new(domains).outline("load_balancer.domains");
+        let setting = Setting::new(domains).key_setting("load_balancer.domains");
         settings.insert(("LoadBalancer".into(), "Domains".into()), setting);
     }
 
@@ -95,18 +97,21 @@ pub(super) fn machines(template: &Template, resource: &Resource<'_>) -> Roll {
     }
 }
 
+/// Flattens one resource into settings by property path, including those inside its user data. Each gets its name in
+/// the cluster file, if it has one, and the machines that must be replaced for a change to take effect.
 fn of_resource(
     template: &Template,
     resource: &Resource<'_>,
     scripts: &BTreeMap<String, String>,
 ) -> Vec<(String, Setting)> {
-    let group = template.node_group(resource.id);
-    let roll = machines(template, resource);
+    let node_group = template.node_group(resource.id);
+    let machines_to_replace = machines(template, resource);
 
     let mut attributes = resource.body.as_object().cloned().unwrap_or_default();
     let mut properties = attributes.remove("Properties").unwrap_or_default();
+    // Take the user data out, to decode it separately below.
     let script = properties.pointer_mut("/LaunchTemplateData/UserData").map(Value::take);
-    // `Template::rules` reads these.
+    // Drop the ingress rules, which the caller lists by security group.
     properties.pointer_mut("/SecurityGroupIngress").map(Value::take);
 
     // During a pause, a node group's sizes are 0, and those of the cluster file are in its metadata.
@@ -127,10 +132,10 @@ fn of_resource(
     for (path, content) in values {
         let mut setting = Setting::new(content);
         if path.starts_with("LaunchTemplateData.") {
-            setting.roll = roll.clone();
+            setting.roll = machines_to_replace.clone();
         }
-        setting = match &group {
-            Some(group) => name_in_node_group(&path, setting, group),
+        setting = match &node_group {
+            Some(node_group) => name_in_node_group(&path, setting, node_group),
             None => name(resource.kind, &path, setting),
         };
         settings.push((path, setting));
@@ -138,8 +143,8 @@ fn of_resource(
 
     let boot_settings = script.map(|script| user_data::decode(&text(&script), scripts)).unwrap_or_default();
     for (name, content) in boot_settings {
-        let setting = Setting { roll: roll.clone(), ..Setting::new(content) };
-        settings.push((format!("UserData.{name}"), name_in_user_data(&name, setting, group.as_deref())));
+        let setting = Setting { roll: machines_to_replace.clone(), ..Setting::new(content) };
+        settings.push((format!("UserData.{name}"), name_in_user_data(&name, setting, node_group.as_deref())));
     }
     settings
 }
@@ -150,44 +155,51 @@ fn name(kind: &str, path: &str, setting: Setting) -> Setting {
         ("LaunchTemplate", "LaunchTemplateData.InstanceType") => setting.named("instance_type"),
         ("LaunchTemplate", "LaunchTemplateData.KeyName") => setting.named("key_pair"),
         ("LaunchTemplate", _) if path.ends_with(".Ebs.VolumeSize") => setting.named("rootfs_size_gb"),
-        ("LoadBalancer", "Scheme") => setting.outline("load_balancer.scheme"),
-        ("LoadBalancer", "Subnets") => setting.outline("load_balancer.subnet_ids"),
-        ("Listener", "Certificates") => setting.outline("load_balancer.certificate_arn"),
+        ("LoadBalancer", "Scheme") => setting.key_setting("load_balancer.scheme"),
+        ("LoadBalancer", "Subnets") => setting.key_setting("load_balancer.subnet_ids"),
+        ("Listener", "Certificates") => setting.key_setting("load_balancer.certificate_arn"),
         ("Certificate", _) if path.starts_with("Domain") || path == "SubjectAlternativeNames" => {
-            setting.following("load_balancer.domains")
+            setting.derived_from("load_balancer.domains")
         }
         _ => setting,
     }
 }
 
+/// Labels a property of a node group's resources with the cluster file's field that sets it, for the output of `plan`.
+///
+/// A key setting is shown even when the whole group is created or deleted. A derived setting is hidden if the field
+/// that it derives from has changed too.
 fn name_in_node_group(path: &str, mut setting: Setting, group: &str) -> Setting {
     let field = |field: &str| format!("node_groups[{group}].{field}");
     let value = if let Content::Value(value) = &setting.content { value.clone() } else { String::new() };
 
+    // These tags repeat the labels, taints and disk size for the cluster autoscaler.
     if let Some(tag) = path.strip_prefix(AUTOSCALER_TAG) {
         let source = match tag.split('/').next() {
             Some("label") => "labels",
             Some("taint") => "taints",
             _ => "rootfs_size_gb",
         };
-        return setting.following(field(source));
+        return setting.derived_from(field(source));
     }
 
     let property = path.rsplit('.').next().unwrap_or(path);
     match property {
-        "MinSize" => setting.outline(field("min_size")),
-        "MaxSize" => setting.outline(field("max_size")),
-        "Overrides" => setting.outline(field("instance_types")),
-        "VolumeSize" => setting.outline(field("rootfs_size_gb")),
-        "InstanceType" => setting.following(field("instance_types")),
+        "MinSize" => setting.key_setting(field("min_size")),
+        "MaxSize" => setting.key_setting(field("max_size")),
+        "Overrides" => setting.key_setting(field("instance_types")),
+        "VolumeSize" => setting.key_setting(field("rootfs_size_gb")),
+        "InstanceType" => setting.derived_from(field("instance_types")),
         "OnDemandPercentageAboveBaseCapacity" => {
             let is_spot = value != "100";
             setting.content = Content::Value(is_spot.to_string());
-            setting.outline(field("spot"))
+            setting.key_setting(field("spot"))
         }
-        "CapacityRebalance" | "SpotAllocationStrategy" => setting.following(field("spot")),
-        _ if path.ends_with("market]") => setting.following(field("spot")),
+        "CapacityRebalance" | "SpotAllocationStrategy" => setting.derived_from(field("spot")),
+        // The tag that says `spot` or `on-demand`.
+        _ if path.ends_with("market]") => setting.derived_from(field("spot")),
         "Paused" => setting.named(format!("node_groups[{group}] stays at 0 until `resume`")),
+        // An upgrade pins the version to a number. Once it is the latest again, the workers need a roll.
         "Version" => {
             let is_latest = value.ends_with(".LatestVersionNumber}");
             if is_latest {
@@ -206,10 +218,10 @@ fn name_in_node_group(path: &str, mut setting: Setting, group: &str) -> Setting 
 fn name_in_user_data(name: &str, setting: Setting, group: Option<&str>) -> Setting {
     let is_release = matches!(&setting.content, Content::Value(url) if url.starts_with(KUBERNETES_RELEASES));
     match (name, group) {
-        ("boot.env --label", Some(group)) => setting.outline(format!("node_groups[{group}].labels")),
-        ("boot.env --taint", Some(group)) => setting.outline(format!("node_groups[{group}].taints")),
-        _ if is_release && name.starts_with("downloads.") => setting.named(name).following("kubernetes_version"),
-        _ if OUTPUTS.iter().any(|(_, field)| *field == name) => setting.named(name).following(name),
+        ("boot.env --label", Some(group)) => setting.key_setting(format!("node_groups[{group}].labels")),
+        ("boot.env --taint", Some(group)) => setting.key_setting(format!("node_groups[{group}].taints")),
+        _ if is_release && name.starts_with("downloads.") => setting.named(name).derived_from("kubernetes_version"),
+        _ if OUTPUTS.iter().any(|(_, field)| *field == name) => setting.named(name).derived_from(name),
         _ => setting.named(name),
     }
 }

@@ -66,36 +66,44 @@ fn controller_size(name: &str, size: &InstanceType, is_new: bool) -> Option<Find
     )
 }
 
+/// Returns the first problem with the instance type `name` of a node group, or `None` if it is suitable.
+///
+/// A problem is normally fatal for a new type, and only a warning for one that is already deployed, so that it does not
+/// block other changes. A later `fatal_if` replaces that default.
 fn worker_type(world: &World, group: &Fleet, name: &str) -> Option<Finding> {
     let is_new = !world.current.worker_types.contains(name);
     let finding = |code, problem: String, hint: &str| {
         Finding::warning(code, format!("{}: {name} {problem}", group.type_field), hint).fatal_if(is_new)
     };
 
-    let Some(size) = world.types.get(name) else {
+    let Some(specs) = world.types.get(name) else {
         let hint = "choose one from `aws ec2 describe-instance-type-offerings`";
         return Some(finding(Code::InstanceTypeUnavailable, format!("is not available in {}", world.region), hint));
     };
 
-    let has_same_architecture = size.architectures.iter().any(|one| one == world.architecture);
+    let has_same_architecture = specs.architectures.iter().any(|one| one == world.architecture);
     if !has_same_architecture {
-        let problem = format!("is {}, and the controllers are {}", size.architectures.join(" or "), world.architecture);
+        let problem =
+            format!("is {}, and the controllers are {}", specs.architectures.join(" or "), world.architecture);
         let hint = "use one CPU architecture for all instance types, because all machines share an image";
         let is_fatal = is_new || world.has_new_controller_type();
         return Some(finding(Code::InstanceTypeUnavailable, problem, hint).fatal_if(is_fatal));
     }
 
-    let pods = pod_addresses(size) + HOST_NETWORK_PODS;
+    let max_pods = pod_addresses(specs) + HOST_NETWORK_PODS;
     let hint = "use t3.medium or larger";
-    if size.memory_mib <= WORKER_TOO_SMALL_MIB {
-        let problem = format!("has {} MiB of memory, too little to run workloads besides the add-ons", size.memory_mib);
+    if specs.memory_mib <= WORKER_TOO_SMALL_MIB {
+        let problem =
+            format!("has {} MiB of memory, too little to run workloads besides the add-ons", specs.memory_mib);
         return Some(finding(Code::InstanceTypeTooSmall, problem, hint));
     }
 
-    if pods < WORKER_TIGHT_PODS {
-        let problem =
-            format!("is limited to {pods} Pods by its ENIs, and the add-ons alone run {WORKER_PODS} on every worker");
-        let is_fatal = is_new && pods <= WORKER_PODS;
+    if max_pods < WORKER_TIGHT_PODS {
+        let problem = format!(
+            "is limited to {max_pods} Pods by its ENIs, and the add-ons alone run {WORKER_PODS} on every worker"
+        );
+        // Fatal only if the add-ons would leave no room for any other Pod.
+        let is_fatal = is_new && max_pods <= WORKER_PODS;
         return Some(finding(Code::InstanceTypeTooSmall, problem, hint).fatal_if(is_fatal));
     }
     None

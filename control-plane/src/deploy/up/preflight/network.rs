@@ -91,9 +91,14 @@ struct Demand {
     usual: u32,
 }
 
+/// Estimates how many IP addresses this run of `up` takes from each subnet, by subnet ID, for new machines, their Pods
+/// and the load balancer. A fleet (the controllers, or one node group) is assumed to spread evenly over its subnets.
+///
+/// `min` is what they need to start. `usual` is at least that, and includes one full ENI of Pod addresses per machine.
+/// `field` is the cluster file's field to name in a message.
 fn demands(world: &World) -> BTreeMap<&str, Demand> {
     let mut demands = BTreeMap::<&str, Demand>::new();
-    let mut add = |id, field, min: u32, usual: u32| {
+    let mut add_demand = |id, field, min: u32, usual: u32| {
         let demand = demands.entry(id).or_insert(Demand { field, ..Demand::default() });
         demand.min += min;
         demand.usual += usual.max(min);
@@ -102,28 +107,33 @@ fn demands(world: &World) -> BTreeMap<&str, Demand> {
     // Fleets with the same subnets are added up first, or each group of one worker would count in every zone.
     let mut totals: Vec<(&[Subnet], u32, u32)> = Vec::new();
     for fleet in world.fleets() {
-        let addresses = fleet.added * world.size(fleet).map_or(0, |size| size.addresses_per_interface);
+        let pod_addresses = fleet.added * world.size(fleet).map_or(0, |size| size.addresses_per_interface);
         match totals.iter_mut().find(|(subnets, ..)| *subnets == fleet.subnets.as_slice()) {
             Some((_, total_nodes, total_addresses)) => {
                 *total_nodes += fleet.added;
-                *total_addresses += addresses;
+                *total_addresses += pod_addresses;
             }
-            None => totals.push((fleet.subnets.as_slice(), fleet.added, addresses)),
+            None => totals.push((fleet.subnets.as_slice(), fleet.added, pod_addresses)),
         }
     }
 
-    for (subnets, nodes, addresses) in totals {
+    for (subnets, nodes, pod_addresses) in totals {
         let per_zone = |total: u32| total.div_ceil(subnets.len() as u32);
         for subnet in subnets {
-            add(subnet.id.as_str(), "subnet_ids", per_zone(nodes), 0);
-            if let Some(pods) = world.pod_subnets.get(&subnet.zone) {
-                add(pods.id.as_str(), "pod_subnet_ids", per_zone(nodes) * MIN_POD_ADDRESSES, per_zone(addresses));
+            add_demand(subnet.id.as_str(), "subnet_ids", per_zone(nodes), 0);
+            if let Some(pod_subnet) = world.pod_subnets.get(&subnet.zone) {
+                add_demand(
+                    pod_subnet.id.as_str(),
+                    "pod_subnet_ids",
+                    per_zone(nodes) * MIN_POD_ADDRESSES,
+                    per_zone(pod_addresses),
+                );
             }
         }
     }
 
     for id in &world.new_load_balancer_subnets {
-        add(id.as_str(), "load_balancer.subnet_ids", LOAD_BALANCER_ADDRESSES, 0);
+        add_demand(id.as_str(), "load_balancer.subnet_ids", LOAD_BALANCER_ADDRESSES, 0);
     }
     demands
 }

@@ -14,6 +14,10 @@ use std::time::Duration;
 /// Bounds the lookups of quotas and their use, which are slow in a large account and fail during a zone outage.
 const QUOTA_TIMEOUT: Duration = Duration::from_secs(15);
 
+/// Gathers the input of the preflight checks: the machines that `up` would add, and the account's instance types, free
+/// addresses, DNS records and quotas. `deployed` is `None` for a new cluster.
+///
+/// A failed quota lookup is recorded in the result. Any other failure is an error.
 pub(super) async fn observe(
     target: &Target,
     config: &Config,
@@ -39,22 +43,28 @@ pub(super) async fn observe(
         Box::pin(deployment(deployed)),
     )?;
 
-    let workers = worker_subnets(config, facts)?;
-    let node_group = |group: &NodeGroup| {
+    let subnets_of_workers = worker_subnets(config, facts)?;
+    let fleet_of = |group: &NodeGroup| {
         let outputs = deployed.and_then(|deployed| deployed.features.node_groups.get(&group.name));
         let existing = groups.iter().find(|existing| outputs.is_some_and(|outputs| outputs.group == existing.name));
-        anyhow::Ok(worker_fleet(group, &group.subnets(&target.names, &workers)?, existing, features.is_paused))
+        anyhow::Ok(worker_fleet(
+            group,
+            &group.subnets(&target.names, &subnets_of_workers)?,
+            existing,
+            features.is_paused,
+        ))
     };
 
     let placement = &network.placement;
     let pod_subnet = |zone: &String| Some((zone.clone(), placement.pod_subnet(zone)?.clone()));
-    let is_new = |id: &String| features.load_balancer.iter().all(|one| !current.has_load_balancer_in(id, one.scheme));
+    let is_new_to_load_balancer =
+        |id: &String| features.load_balancer.iter().all(|one| !current.has_load_balancer_in(id, one.scheme));
 
     let mut world = World {
         region: target.names.region.clone(),
         architecture: discovery::ec2_name(architecture),
         controllers: controller_fleet(config, controller_subnets(config, facts)?, deployed.is_none()),
-        node_groups: features.node_groups.iter().map(node_group).collect::<Result<_>>()?,
+        node_groups: features.node_groups.iter().map(fleet_of).collect::<Result<_>>()?,
         types,
         offerings,
         pod_subnets: placement.pod_subnets.keys().filter_map(pod_subnet).collect(),
@@ -62,7 +72,7 @@ pub(super) async fn observe(
             .load_balancer_subnets
             .iter()
             .map(|one| one.id.clone())
-            .filter(is_new)
+            .filter(is_new_to_load_balancer)
             .collect(),
         foreign_records: Box::pin(foreign_records(aws, features, &current)).await?,
         current,

@@ -22,30 +22,35 @@ fn elastic_ips(world: &World, usage: Usage) -> Option<Finding> {
     shortage(world, quota, usage, added, "controller_count", "release unused addresses, use private `subnet_ids`")
 }
 
+/// Checks one EC2 vCPU quota. The finding is fatal if the instances that this run of `up` launches exceed it, and a
+/// warning if the cluster would exceed it at its maximum size during a roll. Returns `None` if both fit.
 fn vcpus(world: &World, quota: Quota, usage: Usage) -> Option<Finding> {
-    let vcpus = |fleet: &Fleet| match world.size(fleet) {
+    // A fleet is the controllers or one node group. One that falls under another quota counts as 0.
+    let instance_vcpus = |fleet: &Fleet| match world.size(fleet) {
         Some(size) if fleet.quota() == Some(quota) => size.vcpus,
         _ => 0,
     };
 
-    let growing = world.fleets().filter(|fleet| fleet.added * vcpus(fleet) > 0);
+    let growing = world.fleets().filter(|fleet| fleet.added * instance_vcpus(fleet) > 0);
     let fields: Vec<&str> = growing.map(|fleet| fleet.size_field.as_str()).collect();
-    let added = world.fleets().map(|fleet| fleet.added * vcpus(fleet)).sum();
+    let added = world.fleets().map(|fleet| fleet.added * instance_vcpus(fleet)).sum();
     if let Some(finding) = shortage(world, quota, usage, added, &fields.join(", "), "use fewer or smaller instances") {
         return Some(finding);
     }
 
     // This run fits into the quota, but the cluster may outgrow it.
-    let full: u32 = world.fleets().map(|fleet| fleet.max * vcpus(fleet)).sum();
+    let at_max_size: u32 = world.fleets().map(|fleet| fleet.max * instance_vcpus(fleet)).sum();
     // `roll` launches a worker before it drains another. A controller is terminated first.
-    let extra = world.node_groups.iter().filter(|group| group.max > 0).map(vcpus).max().unwrap_or_default();
-    let needed = usage.others + full + extra;
+    let roll_surge =
+        world.node_groups.iter().filter(|group| group.max > 0).map(instance_vcpus).max().unwrap_or_default();
+    let needed = usage.others + at_max_size + roll_surge;
     if needed <= usage.limit {
         return None;
     }
 
-    let exceeds_without_roll = usage.others + full > usage.limit;
-    let subject = match (extra, exceeds_without_roll) {
+    let exceeds_without_roll = usage.others + at_max_size > usage.limit;
+    let subject = match (roll_surge, exceeds_without_roll) {
+        // No worker counts against this quota.
         (0, _) => "instance_type: the controllers need",
         (_, true) => "node_groups: at `max_size` and during a roll, the cluster needs",
         (_, false) => "node_groups: with a roll's extra worker at `max_size`, the cluster needs",
@@ -53,7 +58,7 @@ fn vcpus(world: &World, quota: Quota, usage: Usage) -> Option<Finding> {
     let Usage { limit, others, .. } = usage;
     let message = format!(
         "{subject} {} {}, but the quota is {limit}, and other instances use {others}",
-        full + extra,
+        at_max_size + roll_surge,
         quota.unit
     );
     Some(Finding::warning(Code::QuotaExceeded, message, increase(world, quota, needed)))

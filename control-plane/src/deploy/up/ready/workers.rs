@@ -65,7 +65,8 @@ async fn readiness(admin: &Admin) -> Result<BTreeMap<String, bool>> {
     Ok(entries.collect())
 }
 
-/// Returns a status and a hint for each wait.
+/// Lists what the node groups are still waiting for, each as a progress line and a hint to show on a timeout. The list
+/// is empty once all are ready. `nodes` says whether each registered Node is Ready, by instance ID.
 async fn describe_waits(
     deployed: &Deployed,
     groups: &[Group],

@@ -32,14 +32,19 @@ fn preceding_claims<'a>(world: &'a World, name: &Name) -> Vec<&'a Name> {
     claims.filter(|(_, object)| !object.owners.contains(&set.uid)).map(|(claim, _)| claim).collect()
 }
 
+/// Sorts the objects to restore topologically, and splits them into groups that each belong in one transaction.
+///
+/// An object follows its namespace, CRD and owners, a volume its claim, and a `StatefulSet` the claims that it does not
+/// own. An object shares the group of its last prerequisite if a controller could otherwise act in between, such as by
+/// recreating it with a new UID. Among independent groups, the lowest [`rank`] comes first.
 pub(super) fn groups(world: &World, verdicts: &Verdicts) -> Vec<Vec<Name>> {
-    let written =
+    let if_restored =
         |name: &Name| verdicts.get_key_value(name).filter(|(_, verdict)| verdict.is_write()).map(|(name, _)| name);
 
     // The objects that must be written before each one, and whether it joins their group.
-    let mut needs: BTreeMap<&Name, BTreeMap<&Name, bool>> = BTreeMap::new();
-    let mut needed_by: BTreeMap<&Name, Vec<&Name>> = BTreeMap::new();
-    for name in verdicts.keys().filter_map(written) {
+    let mut prerequisites: BTreeMap<&Name, BTreeMap<&Name, bool>> = BTreeMap::new();
+    let mut dependents_of: BTreeMap<&Name, Vec<&Name>> = BTreeMap::new();
+    for name in verdicts.keys().filter_map(if_restored) {
         let object = &world.past[name];
         let claim = match &object.details {
             Details::Volume { claim: Some((claim, _)), .. } if verdicts.get(claim) == Some(&Verdict::Restore) => {
@@ -48,42 +53,50 @@ pub(super) fn groups(world: &World, verdicts: &Verdicts) -> Vec<Vec<Name>> {
             _ => None,
         };
 
-        let containers = name.containers().filter_map(|one| written(&one)).map(|one| (one, is_namespace_default(name)));
-        let owners = world.owners_of(object).chain(claim).filter_map(written).map(|owner| (owner, rank(owner) > 1));
-        let has_written_owner = world.owners_of(object).any(|owner| written(owner).is_some());
-        let claims = preceding_claims(world, name).into_iter().filter_map(written).map(|one| (one, has_written_owner));
+        // Only a namespace's default objects join its group.
+        let containers =
+            name.containers().filter_map(|one| if_restored(&one)).map(|one| (one, is_namespace_default(name)));
+        // A dependent joins its owner's group, unless that is a CRD or a namespace (ranks 0 and 1).
+        let owners = world.owners_of(object).chain(claim).filter_map(if_restored).map(|owner| (owner, rank(owner) > 1));
+        let has_restored_owner = world.owners_of(object).any(|owner| if_restored(owner).is_some());
+        let claims =
+            preceding_claims(world, name).into_iter().filter_map(if_restored).map(|one| (one, has_restored_owner));
 
-        needs.insert(name, claims.chain(owners).chain(containers).collect());
-        for needed in needs[name].keys() {
-            needed_by.entry(needed).or_default().push(name);
+        prerequisites.insert(name, claims.chain(owners).chain(containers).collect());
+        for prerequisite in prerequisites[name].keys() {
+            dependents_of.entry(prerequisite).or_default().push(name);
         }
     }
 
+    // Kahn's algorithm: an object is ready once all its prerequisites have been placed.
     let mut ready: BTreeSet<(u8, &Name)> =
-        needs.iter().filter(|(_, all)| all.is_empty()).map(|(name, _)| (rank(name), *name)).collect();
+        prerequisites.iter().filter(|(_, all)| all.is_empty()).map(|(name, _)| (rank(name), *name)).collect();
     let mut groups = Vec::new();
     // If nothing is ready, the remaining objects own each other in a cycle.
-    while let Some((_, first)) = ready.pop_first().or_else(|| needs.keys().map(|name| (rank(name), *name)).min()) {
+    while let Some((_, first)) =
+        ready.pop_first().or_else(|| prerequisites.keys().map(|name| (rank(name), *name)).min())
+    {
         let mut group = Vec::new();
         let mut pending = vec![first];
         while let Some(name) = pending.pop() {
-            needs.remove(name);
+            prerequisites.remove(name);
             group.push(name.clone());
 
-            let mut followers = needed_by.remove(name).unwrap_or_default();
+            let mut dependents = dependents_of.remove(name).unwrap_or_default();
+            // `pending` is a stack, so what sorts last is written first.
             // If the group has to be split, claims and then the most recently changed dependents stay with their owner.
-            followers.sort_by_key(|follower| {
-                (Reverse(rank(follower)), follower.resource == CLAIMS, world.past[*follower].revision)
+            dependents.sort_by_key(|dependent| {
+                (Reverse(rank(dependent)), dependent.resource == CLAIMS, world.past[*dependent].revision)
             });
 
-            for follower in followers {
-                let Some(remaining) = needs.get_mut(follower) else { continue };
+            for dependent in dependents {
+                let Some(remaining) = prerequisites.get_mut(dependent) else { continue };
                 let joins_group = remaining.remove(name) == Some(true);
                 let is_ready = remaining.is_empty();
                 if is_ready && joins_group {
-                    pending.push(follower);
+                    pending.push(dependent);
                 } else if is_ready {
-                    ready.insert((rank(follower), follower));
+                    ready.insert((rank(dependent), dependent));
                 }
             }
         }
