@@ -11,7 +11,7 @@ use control_plane_aws::Size;
 /// Returns the next step of `pause`, or as `Err` the reason to wait. It is called again after every step.
 ///
 /// The `Draining` phase stops the workers, then pauses etcd with a final snapshot. `Stopping` scales the controllers to
-/// 0. `applied` has this run's actions so far. `force` pauses even if a lifecycle rule of the bucket endangers the
+/// zero. `applied` has this run's actions so far. `force` pauses even if a lifecycle rule of the bucket endangers the
 /// backups.
 pub(in crate::deploy::maintenance) fn next(world: &World, record: &Record, applied: &[Action], force: bool) -> Plan {
     if let Err(problem) = preconditions(world, record) {
