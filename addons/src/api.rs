@@ -71,6 +71,7 @@ impl Api {
         config.connect_timeout = Some(CONNECT_TIMEOUT);
         config.default_retry = false;
 
+        // The host and port, for error messages. Any `user:password@` is left out.
         let url = &config.cluster_url;
         let server = url.authority().and_then(|host| host.as_str().rsplit('@').next()).unwrap_or_default().to_owned();
 

@@ -53,17 +53,21 @@ impl Observed {
 
 impl Spec {
     /// Renders the add-ons and reads the corresponding state of the cluster.
+    ///
+    /// Changes nothing in the cluster. If `scope` applies objects, also sends each as a server-side dry run. If it
+    /// prunes, also finds out which obsolete Helm releases can be uninstalled without losing data.
     pub async fn observe(&self, api: &Api, helm: &Helm, scope: Scope, conflicts: Conflicts) -> Result<Observed> {
         let at = Timestamp::now();
 
         // The offline render validates the input and determines which objects to read.
         let mut objects = self.render()?.objects;
-        let secrets = certificate::ADDONS.map(Certificate::secret);
-        let parent = Inventory::default().parent();
-        objects.extend(secrets.iter().chain([&parent]).cloned());
+        let tls_secrets = certificate::ADDONS.map(Certificate::secret);
+        let inventory_config_map = Inventory::default().parent();
+        objects.extend(tls_secrets.iter().chain([&inventory_config_map]).cloned());
         let live = by_id(concurrently(objects.iter().map(|object| api.get(object))).await?);
-        let inventory = Inventory::parse(live.get(&parent.id), &self.input.cluster)?;
+        let inventory = Inventory::parse(live.get(&inventory_config_map.id), &self.input.cluster)?;
 
+        // Render again with what only the cluster knows: its version, its addresses and its existing certificates.
         let mut spec = self.clone();
         let input = &mut spec.input;
         input.kubernetes_version = api.version().await?;
@@ -73,20 +77,21 @@ impl Spec {
             input.settings.api_host = input.settings.api_host.take().or_else(|| input.api_host.clone());
         }
 
-        let mut desired = render_with(&spec, &certificates(&secrets, &live, at)?)?;
+        let mut desired = render_with(&spec, &certificates(&tls_secrets, &live, at)?)?;
         for object in &mut desired.objects {
             object.body["metadata"]["labels"][PART_OF] = inventory::id().into();
         }
 
         let dry_runs = if scope.applies() { dry_run(api, &desired.objects, conflicts).await? } else { BTreeMap::new() };
+        // All objects with the inventory's label, including those that are no longer configured.
         let members = members(api, &inventory).await?;
         let releases = release::list(api).await?;
 
         let mut stateless_releases = BTreeSet::new();
         for (id, release) in &releases {
-            let is_candidate =
+            let is_prune_candidate =
                 scope.prunes() && release.is_ours() && desired.charts.iter().all(|chart| chart.id() != *id);
-            if is_candidate && !helm.may_hold_data(id).await.map_err(|error| error.at(chart::ADDON, id))? {
+            if is_prune_candidate && !helm.may_hold_data(id).await.map_err(|error| error.at(chart::ADDON, id))? {
                 stateless_releases.insert(id.clone());
             }
         }

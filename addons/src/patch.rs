@@ -26,6 +26,11 @@ pub(crate) fn is_named(items: &[Value]) -> bool {
     !items.is_empty() && items.iter().all(|item| item["name"].is_string())
 }
 
+/// Applies `patch` to `target` as a JSON merge patch (RFC 7386): objects merge recursively, null removes a field, and
+/// any other value replaces the target.
+///
+/// Unlike in the RFC, two non-empty lists whose items all have a `name` merge by name, so that a patch can change one
+/// container without repeating the others.
 fn merge(target: &mut Value, patch: &Value) {
     if patch.is_object() && !target.is_object() {
         *target = json!({});

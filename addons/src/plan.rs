@@ -152,6 +152,8 @@ pub fn plan(observed: &Observed) -> Result<Plan> {
     };
 
     if observed.scope.applies() {
+        // The inventory `ConfigMap` lists the kinds and namespaces ever applied, so that pruning can find the objects
+        // later. It is rewritten only if it grows.
         let objects = &observed.desired.objects;
         let inventory = observed.inventory.including(objects);
         if inventory != observed.inventory {
@@ -159,8 +161,11 @@ pub fn plan(observed: &Observed) -> Result<Plan> {
         }
         plan.definitions = objects.iter().filter(|object| object.id.kind == crate::object::CRD).cloned().collect();
 
-        let changes = objects.iter().filter_map(|object| Some(Change::of(object, plan_object(observed, object)?)));
-        plan.changes.extend(changes);
+        for object in objects {
+            if let Some(action) = plan_object(observed, object) {
+                plan.changes.push(Change::of(object, action));
+            }
+        }
         plan.unchanged = objects.len() - plan.changes.len();
 
         for chart in &observed.desired.charts {

@@ -46,6 +46,10 @@ pub fn render(input: &Input) -> Result<Rendered> {
     Spec::from(input.clone()).render()
 }
 
+/// Renders the enabled add-ons, with the operator's patches, into objects in apply order and Helm charts.
+///
+/// `certificates` has the TLS certificates by add-on name. Fails if the facts are those of another cluster, or if an
+/// object or chart is invalid or defined twice.
 pub(crate) fn render_with(Spec { input, features }: &Spec, certificates: &Certificates) -> Result<Rendered> {
     if let Some(other) = input.facts.cluster.as_ref().filter(|name| **name != input.cluster) {
         return Err(Error::invalid(format!("the facts describe cluster {other:?}, not {:?}", input.cluster)));

@@ -27,6 +27,10 @@ pub(crate) struct Values<'a> {
 }
 
 impl Values<'_> {
+    /// Returns the value of a placeholder in an add-on's manifest, such as `cluster` or `dns.address`.
+    ///
+    /// Fails if `name` is unknown, or if the input that it needs is missing or invalid. Values are computed on demand,
+    /// so only the placeholders in use are validated.
     pub(crate) fn get(&self, name: &str) -> Result<Value> {
         let input = self.input;
         let settings = &input.settings;

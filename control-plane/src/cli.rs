@@ -220,6 +220,7 @@ impl Cli {
             Verb::Version { output } => version::print("control-plane", output),
             Verb::Generate(what) => what.execute(),
         };
+        // Only a fallback: a failure that already has a reason code keeps it.
         outcome.map_err(|failure| failure.reason(Code::SystemError))
     }
 }

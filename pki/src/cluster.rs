@@ -173,8 +173,8 @@ impl Controller {
 
         let Self { node, zone, .. } = self;
         let hosts: BTreeSet<Host> = self.hosts.union(&self.endpoints).cloned().collect();
-        let api: BTreeSet<Host> = hosts.iter().cloned().chain(self.service_names()).collect();
-        let in_zone = format!("thunder:zone:{zone}");
+        let api_hosts: BTreeSet<Host> = hosts.iter().cloned().chain(self.service_names()).collect();
+        let zone_group = format!("thunder:zone:{zone}");
 
         let desired = |issuer, component, leaf: Leaf| DesiredCertificate {
             issuer,
@@ -189,7 +189,7 @@ impl Controller {
             desired(issuer, component, Leaf::new(stem, name, usage).with_hosts(hosts))
         };
         let server_and_client = |component, stem: &str, user: &str| {
-            let name = Name::new(user).with(Attribute::Organization, &in_zone);
+            let name = Name::new(user).with(Attribute::Organization, &zone_group);
             server(Kubernetes, component, stem, name, Usage::ServerAndClient, &BTreeSet::new())
         };
 
@@ -201,7 +201,7 @@ impl Controller {
             server(Etcd, E2d, "etcd/pki/server", etcd("etcd server"), Usage::ServerAndClient, &hosts),
             server(Etcd, E2d, "etcd/pki/peer", etcd("etcd peer"), Usage::ServerAndClient, &hosts),
             client(Etcd, ApiServer, "pki/etcd-apiserver", "kube-apiserver", "masters"),
-            server(Kubernetes, ApiServer, "pki/apiserver", api_name, Usage::Server, &api),
+            server(Kubernetes, ApiServer, "pki/apiserver", api_name, Usage::Server, &api_hosts),
             client(Kubernetes, ApiServer, "pki/apiserver-kubelet-client", KUBELET_CLIENT, "kube-apiserver"),
             client(Aggregation, ApiServer, "pki/proxy", AGGREGATOR_NAME, "masters"),
             client(

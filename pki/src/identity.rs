@@ -114,7 +114,10 @@ impl IdentityError {
 }
 
 impl Identity {
-    /// Loads and validates an identity. If a renewal was interrupted, uses the certificate that matches the key.
+    /// Loads a TLS certificate, its key and the trusted CAs, and builds the verifiers for servers and clients.
+    ///
+    /// A key that is world-accessible or does not match is an error, and a group-accessible one is a warning. If a
+    /// renewal was interrupted, uses the certificate that matches the key.
     pub fn load(files: &IdentityFiles, now: Timestamp) -> Result<Self, IdentityError> {
         let paths = Paths { certificate: files.certificate.clone(), key: files.key.clone() };
         let pair = pair::read(&paths, pair::key_matches)?;
@@ -133,7 +136,7 @@ impl Identity {
 
         let key_error = |source| IdentityError::Pem { path: files.key.clone(), source };
         let key = pem::private_key(&pair.key.bytes).map_err(key_error)?;
-        let signing = rustls::crypto::aws_lc_rs::sign::any_supported_type(&key)
+        let signing_key = rustls::crypto::aws_lc_rs::sign::any_supported_type(&key)
             .map_err(|_| IdentityError::Key(files.key.clone()))?;
 
         let (certificate, chain) = parse_own_certificate(&files.certificate, &pair.certificate.bytes, now)?;
@@ -143,16 +146,16 @@ impl Identity {
         }
 
         let roots = load_root_store(&files.authorities, now, &mut warnings)?;
-        let tls = |source| IdentityError::Tls { path: files.certificate.clone(), source };
+        let tls_error = |source| IdentityError::Tls { path: files.certificate.clone(), source };
         let verifier_error =
-            |error: rustls::client::VerifierBuilderError| tls(rustls::Error::General(error.to_string()));
+            |error: rustls::client::VerifierBuilderError| tls_error(rustls::Error::General(error.to_string()));
         let server_verifier = WebPkiServerVerifier::builder_with_provider(Arc::clone(&roots), chain::provider());
         let client_verifier = WebPkiClientVerifier::builder_with_provider(roots, chain::provider());
 
         Ok(Self {
             server_verifier: server_verifier.build().map_err(verifier_error)?,
             client_verifier: client_verifier.build().map_err(verifier_error)?,
-            certified_key: Arc::new(CertifiedKey::new(chain, signing)),
+            certified_key: Arc::new(CertifiedKey::new(chain, signing_key)),
             certificate,
             warnings,
         })
@@ -222,9 +225,9 @@ fn load_root_store(
     let mut invalid = Vec::new();
     for path in files {
         let text = durable::read(path)?;
-        let found =
+        let bundle =
             pem::certificates(&text.bytes).map_err(|source| IdentityError::Pem { path: path.clone(), source })?;
-        for der in found {
+        for der in bundle {
             let malformed = |source| IdentityError::Certificate { path: path.clone(), source };
             let ca = Certificate::parse(der).map_err(malformed)?;
             if !ca.is_authority {
@@ -242,6 +245,7 @@ fn load_root_store(
 
     if valid.is_empty() {
         let (path, ca) = invalid.first().ok_or(IdentityError::NoAuthority)?;
+        // Always fails here, with an error that gives the first CA's dates.
         check_dates(path, ca.validity, now)?;
     }
     for (path, ca) in &invalid {

@@ -126,6 +126,9 @@ pub fn inspect(paths: &[Utf8PathBuf], now: Timestamp) -> Inspection {
     Inspection { files }
 }
 
+/// Reads the certificates in a PEM file, and the public half of its private key, if it has one.
+///
+/// Never fails: the result has whatever could be parsed, and the last error.
 fn parse_file(path: &Utf8Path) -> ParsedFile {
     let mut parsed = ParsedFile {
         path: path.into(),
@@ -166,6 +169,7 @@ fn parse_file(path: &Utf8Path) -> ParsedFile {
                 }
             }
         }
+        // A key file need not contain certificates.
         Err(_) if parsed.holds_key => {}
         Err(error) => parsed.error = Some(error.to_string()),
     }
@@ -206,6 +210,11 @@ fn private_key_of(certificate: &Certificate, file: &ParsedFile, all: &[ParsedFil
     }
 }
 
+/// Decides whether `certificate` is valid at `now` and chains to a CA in any of the inspected files, `all`.
+///
+/// A root CA is checked only for its dates. For any other certificate, tries each CA that it or its `intermediates`
+/// name as issuer, and returns `Trusted` with the file of the first valid one that verifies it. `AuthorityAbsent` means
+/// that there was no CA to try.
 fn verdict(certificate: &Certificate, intermediates: &[Certificate], all: &[ParsedFile], now: Timestamp) -> Verdict {
     if now < certificate.validity.not_before {
         return Verdict::NotYetValid;
@@ -236,6 +245,7 @@ fn verdict(certificate: &Certificate, intermediates: &[Certificate], all: &[Pars
             .and_then(|roots| chain::verify(certificate.der(), &intermediate_ders, &roots, usage, now));
         match accepted {
             Ok(()) if ca.validity.is_valid_at(now) => return Verdict::Trusted(path.into()),
+            // The chain verifies, but the CA is expired or not yet valid. This outranks errors from other CAs.
             Ok(()) => rejection = Some(Verdict::AuthorityNotValid(path.into())),
             Err(error) => rejection = rejection.or_else(|| Some(Verdict::Refused(describe_error(certificate, &error)))),
         }

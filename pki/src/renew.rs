@@ -55,41 +55,49 @@ pub struct Inventory {
     pub unseen: Vec<(Utf8PathBuf, String)>,
 }
 
-/// Searches files and directories as [`crate::inspect`] does. Read-only.
+/// Finds the `NAME.crt`/`NAME.key` pairs in `paths`, and sorts them into CAs that can sign and leaf certificates that
+/// may need renewal.
+///
+/// Searches directories recursively, and changes nothing. Never fails: paths that cannot be searched are listed in
+/// `unseen`, and CAs that cannot be loaded in `unusable`.
 #[must_use]
 pub fn find(paths: &[Utf8PathBuf]) -> Inventory {
-    let mut found = Inventory::default();
+    let mut inventory = Inventory::default();
     for entry in walk::files(paths) {
-        let certificate = match entry {
-            Ok(path) if !path.exists() => {
-                found.unseen.push((path, "does not exist".into()));
-                continue;
-            }
-            Ok(path) if path.extension() == Some("crt") => path,
-            Ok(_) => continue,
-            Err(skipped) => {
-                found.unseen.push(skipped);
+        let path = match entry {
+            Ok(path) => path,
+            Err((path, reason)) => {
+                inventory.unseen.push((path, reason));
                 continue;
             }
         };
 
-        let key = certificate.with_extension("key");
-        if !key.exists() {
+        // The walk passes on a mistyped argument or a dangling symlink unchecked.
+        if !path.exists() {
+            inventory.unseen.push((path, "does not exist".into()));
             continue;
         }
 
-        let is_ca = read_certificate(&certificate).is_ok_and(|first| first.is_authority);
+        // Without its key, a CA cannot sign, and a leaf is only a copy of a certificate that is used elsewhere.
+        let key = path.with_extension("key");
+        let is_certificate_with_key = path.extension() == Some("crt") && key.exists();
+        if !is_certificate_with_key {
+            continue;
+        }
+
+        // An unreadable certificate counts as a leaf, so that the attempt to renew it reports the error.
+        let is_ca = read_certificate(&path).is_ok_and(|certificate| certificate.is_authority);
         if is_ca {
-            match Issuer::load(&CaFiles { certificate, key }) {
-                Ok(issuer) => found.issuers.push(issuer),
-                Err(error) => found.unusable.push(error),
+            match Issuer::load(&CaFiles { certificate: path, key }) {
+                Ok(issuer) => inventory.issuers.push(issuer),
+                Err(error) => inventory.unusable.push(error),
             }
         } else {
-            found.leaves.push(certificate);
+            inventory.leaves.push(path);
         }
     }
 
-    found
+    inventory
 }
 
 #[derive(Debug)]
@@ -122,6 +130,11 @@ pub fn wake_at(states: &[(Utf8PathBuf, RenewalResult)]) -> Option<Timestamp> {
     next.min()
 }
 
+/// Reissues the certificate at `path` if it needs it, using the issuer whose bundle has the CA that signed it.
+///
+/// Returns `Seen` if it was checked, whether or not it was renewed, and `Failed` if reissuing failed. Returns `Left` if
+/// it cannot be renewed here; `is_due` then means that it needs attention, because it is unreadable, not yet valid, or
+/// near or past its expiry.
 fn renew(path: &Utf8Path, issuers: &[Issuer], now: Timestamp) -> RenewalResult {
     let certificate = match read_certificate(path) {
         Ok(certificate) => certificate,
@@ -154,6 +167,7 @@ fn renew(path: &Utf8Path, issuers: &[Issuer], now: Timestamp) -> RenewalResult {
 
     match issue::run(durable::parent_dir(path), &[leaf], &issuer.ca, None, now) {
         Ok(outcome) => match outcome.plan.report.first() {
+            // The files are unreadable or must not be overwritten.
             Some((_, Verdict::Unknown(why))) => skipped(why.clone()),
             _ => RenewalResult::Seen(outcome),
         },

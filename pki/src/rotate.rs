@@ -73,6 +73,11 @@ struct Rotation<'a> {
 }
 
 impl<'a> Rotation<'a> {
+    /// Reads the progress of a CA rotation from its files: the trusted bundle, the current CA, and the new CA if one is
+    /// staged as `NAME-next.crt`.
+    ///
+    /// The current CA is the one whose key is installed. If the key file is missing, the bundle must have exactly one
+    /// certificate besides the staged one, and that is taken as the current CA.
     fn load(files: &'a CaFiles) -> Result<Self, RotateError> {
         let staged_path = |path: &Utf8PathBuf| {
             let stem = path.file_stem().unwrap_or_default();
@@ -92,8 +97,8 @@ impl<'a> Rotation<'a> {
             Ok(ca) => ca.certificate().clone(),
             // The CA key is lost, which is a reason to rotate. Identify the CA from the bundle.
             Err(LoadError::Read(ReadError::Missing(path))) if path == files.key => {
-                let mut others = trusted.iter().filter(|one| next.as_ref() != Some(one));
-                let previous = match (others.next(), others.next()) {
+                let mut unstaged = trusted.iter().filter(|one| next.as_ref() != Some(one));
+                let previous = match (unstaged.next(), unstaged.next()) {
                     (Some(previous), None) => previous.clone(),
                     (None, _) => return Err(RotateError::OutOfOrder("no CA certificate to rotate")),
                     (Some(_), Some(_)) => {

@@ -27,23 +27,29 @@ pub(super) fn changes(observed: &Observed) -> Vec<Change> {
     changes
 }
 
+/// Plans what to do with a live object that has the inventory's label but is no longer configured.
+///
+/// The object is deleted, unless it is a system namespace, is the namespace or CRD of a `desired` object, or may hold
+/// user data and `deletes_data` is false. Returns no actions if it is already terminating, or was not applied by this
+/// crate.
 fn plan_member(object: &Object, desired: &BTreeSet<Id>, deletes_data: bool) -> Vec<Action> {
     let metadata = &object.body["metadata"];
     let is_terminating = !metadata["deletionTimestamp"].is_null();
-    let owned = match owned_fields(&object.body) {
-        Some(owned) if !is_terminating => owned,
+    let managed_fields = match owned_fields(&object.body) {
+        Some(managed_fields) if !is_terminating => managed_fields,
         _ => return Vec::new(),
     };
 
     let is_namespace = object.id.kind == "Namespace";
-    let reset = |labels| {
+    // Server-side apply of a bare Namespace removes every field that this crate set, except for `labels`.
+    let reset_namespace = |labels| {
         let metadata = json!({"name": object.id.name, "uid": metadata["uid"], "labels": labels});
         let body = json!({"apiVersion": "v1", "kind": "Namespace", "metadata": metadata});
         Action::Reset(Object::new(&object.addon, body))
     };
     if is_namespace && is_system_namespace(&object.id.name) {
         // Removing the add-on labels drops the namespace from the inventory.
-        return vec![reset(json!({}))];
+        return vec![reset_namespace(json!({}))];
     }
 
     let is_in_use = desired.iter().any(|id| object.contains(id));
@@ -55,10 +61,11 @@ fn plan_member(object: &Object, desired: &BTreeSet<Id>, deletes_data: bool) -> V
         return vec![Action::Delete(object.clone())];
     };
 
+    // The annotations of a kept namespace would still grant IAM roles. Its labels stay, for a later prune.
     let mut actions = vec![Action::Keep { reason }];
-    let owns_annotations = owned["f:metadata"]["f:annotations"].is_object();
+    let owns_annotations = managed_fields["f:metadata"]["f:annotations"].is_object();
     if is_namespace && owns_annotations {
-        actions.push(reset(json!({ADDON_LABEL: object.addon, PART_OF: inventory::id()})));
+        actions.push(reset_namespace(json!({ADDON_LABEL: object.addon, PART_OF: inventory::id()})));
     }
     actions
 }

@@ -10,14 +10,16 @@ use std::collections::BTreeSet;
 const TOKEN_VOLUME: &str = "aws-iam-token";
 const TOKEN_DIRECTORY: &str = "/var/run/secrets/eks.amazonaws.com/serviceaccount";
 
-/// The `mapRoles` document of `aws-auth`.
+/// Renders the `mapRoles` YAML of the `aws-auth` `ConfigMap`, which maps IAM roles to Kubernetes users and groups.
+///
+/// Fails if the workers' bootstrap role is missing, or if a role's ARN or name is malformed or repeated.
 pub(super) fn map_roles(input: &Input) -> Result<String> {
     let facts = &input.facts;
     let mut mappings = Vec::new();
-    let mut seen = BTreeSet::new();
-    let mut map = |field: &str, arn: &str, prefix: &str, groups: &[&str]| {
+    let mut mapped_arns = BTreeSet::new();
+    let mut add_mapping = |field: &str, arn: &str, prefix: &str, groups: &[&str]| {
         let arn = without_path(syntax::role_arn(field, arn)?);
-        if !seen.insert(arn.to_lowercase()) {
+        if !mapped_arns.insert(arn.to_lowercase()) {
             return Err(Error::invalid(format!("{field}: role {arn} is mapped twice")));
         }
         mappings.push(json!({"rolearn": arn, "username": format!("{prefix}{{{{SessionName}}}}"), "groups": groups}));
@@ -25,12 +27,12 @@ pub(super) fn map_roles(input: &Input) -> Result<String> {
     };
 
     let bootstrap = facts.bootstrap_role_arn.as_ref().ok_or_else(|| missing_fact_error("bootstrap_role_arn"))?;
-    map("bootstrap_role_arn", bootstrap, "system:node:", &["system:bootstrappers", "system:nodes"])?;
+    add_mapping("bootstrap_role_arn", bootstrap, "system:node:", &["system:bootstrappers", "system:nodes"])?;
     if let Some(arn) = &facts.sso_admin_role_arn {
-        map("sso_admin_role_arn", arn, "sso-admin-", &["system:masters"])?;
+        add_mapping("sso_admin_role_arn", arn, "sso-admin-", &["system:masters"])?;
     }
     if let Some(arn) = &facts.admin_role_arn {
-        map("admin_role_arn", arn, "iam-admin-", &["system:masters"])?;
+        add_mapping("admin_role_arn", arn, "iam-admin-", &["system:masters"])?;
     }
 
     let field = "addons.iam_roles";
@@ -39,7 +41,7 @@ pub(super) fn map_roles(input: &Input) -> Result<String> {
         let name = syntax::label(field, &role.name)?;
         // Two roles with one name would share a group, and so each other's permissions.
         syntax::require(names.insert(name), field, name, "unique")?;
-        map(field, &role.arn, &format!("iam-{name}-"), &[&format!("iam:{name}")])?;
+        add_mapping(field, &role.arn, &format!("iam-{name}-"), &[&format!("iam:{name}")])?;
     }
 
     serde_saphyr::to_string(&mappings).map_err(Error::invalid)

@@ -35,6 +35,10 @@ impl RecentWrites {
     }
 
     /// Repeats `read` until it returns every recently written parameter whose name is `in_scope`.
+    ///
+    /// Parameter Store is eventually consistent, so a read can miss a write or return an older version. Fails as
+    /// `Unreachable` if a write is still not visible `PROPAGATION_TIMEOUT` after it was made. An error of `read` is not
+    /// retried.
     pub(crate) async fn read<F: Future<Output = Result<Vec<Parameter>, AwsError>>>(
         &self,
         action: &'static str,
@@ -46,14 +50,14 @@ impl RecentWrites {
 
         let mut delay = FIRST_DELAY;
         loop {
-            let found = Box::pin(read()).await?;
+            let parameters = Box::pin(read()).await?;
             let is_visible = |name: &str, write: &Write| {
-                found.iter().any(|one| one.name() == Some(name) && one.version >= write.version)
+                parameters.iter().any(|parameter| parameter.name() == Some(name) && parameter.version >= write.version)
             };
 
             let missing = expected.iter().find(|(name, write)| !is_visible(name, write));
             match missing {
-                None => return Ok(found),
+                None => return Ok(parameters),
                 Some((name, write)) if write.at.elapsed() >= PROPAGATION_TIMEOUT => {
                     let message =
                         format!("{name} was written {}s ago, but is not visible", PROPAGATION_TIMEOUT.as_secs());

@@ -62,10 +62,17 @@ fn reject(request: &Metadata, code: ResponseCode) -> Option<Vec<u8>> {
     Header { metadata, counts: HeaderCounts::default() }.to_bytes().ok()
 }
 
-/// Encodes as much of the answer as the transport allows.
+/// Encodes the response to `request`, and shrinks it if it exceeds the transport's size limit.
+///
+/// The additional records are dropped first. If that is not enough, so are the SOA and the answer records that do not
+/// fit. Only then does a UDP response get the TC (truncated) flag, which tells the client to retry over TCP. Returns
+/// `None` if encoding fails.
 fn encode_truncated(request: &MessageRequest, mut answer: Answer, transport: Transport) -> Option<Vec<u8>> {
-    let limit = match transport {
-        Transport::Udp => request.edns.as_ref().map_or(0, Edns::max_payload).clamp(MIN_UDP_BYTES, MAX_UDP_BYTES),
+    let max_bytes = match transport {
+        Transport::Udp => {
+            let client_limit = request.edns.as_ref().map_or(MIN_UDP_BYTES, Edns::max_payload);
+            client_limit.clamp(MIN_UDP_BYTES, MAX_UDP_BYTES)
+        }
         Transport::Tcp => u16::MAX,
     };
 
@@ -73,26 +80,35 @@ fn encode_truncated(request: &MessageRequest, mut answer: Answer, transport: Tra
     metadata.response_code = answer.code;
     metadata.authoritative = matches!(answer.code, ResponseCode::NoError | ResponseCode::NXDomain);
 
-    // Query IDs are random, so this spreads clients over the records.
-    let first = usize::from(metadata.id) % answer.records.len().max(1);
-    answer.records.rotate_left(first);
+    // Most clients use the first record. Rotating by the random query ID spreads them over all records.
+    if !answer.records.is_empty() {
+        let offset = usize::from(metadata.id) % answer.records.len();
+        answer.records.rotate_left(offset);
+    }
 
     loop {
-        let (written, bytes) = encode(request, metadata, &answer, limit)?;
+        // The encoder stops at `max_bytes`, and reports whether it left records out.
+        let (written, bytes) = encode(request, metadata, &answer, max_bytes)?;
         let fits = !written.truncation;
-        let is_already_truncated = metadata.truncation;
-        if fits || is_already_truncated {
+        // Once an earlier pass has set TC, the encoder reports truncation even if the rest fits.
+        let has_tc_flag = metadata.truncation;
+        if fits || has_tc_flag {
             return Some(bytes);
         }
 
-        if answer.additionals.is_empty() {
-            // Dropping one more record leaves space for OPT. TCP has no fallback, so it gets a subset without TC.
-            answer.records.truncate(usize::from(written.counts().answers).saturating_sub(1));
-            answer.soa = None;
-            metadata.truncation = transport == Transport::Udp;
+        if !answer.additionals.is_empty() {
+            // These are optional, so omitting them does not set TC (RFC 2181, section 9).
+            answer.additionals.clear();
+            continue;
         }
-        // Omitting additional records is not truncation (RFC 2181, section 9).
-        answer.additionals.clear();
+
+        // Keep one record fewer than fitted, to leave space for the EDNS OPT record at the end.
+        let records_that_fit = usize::from(written.counts().answers);
+        answer.records.truncate(records_that_fit.saturating_sub(1));
+        answer.soa = None;
+
+        // A TCP client has no larger transport to retry over, so it gets the subset without TC.
+        metadata.truncation = transport == Transport::Udp;
     }
 }
 

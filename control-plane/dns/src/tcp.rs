@@ -22,7 +22,7 @@ where
     R: Future<Output = Option<Vec<u8>>> + Send + 'static,
 {
     let mut tasks = JoinSet::new();
-    let mut open = VecDeque::<AbortHandle>::new();
+    let mut connections = VecDeque::<AbortHandle>::new();
 
     loop {
         let Ok((mut stream, _)) = listener.accept().await else {
@@ -30,18 +30,20 @@ where
             continue;
         };
 
+        // Forget the connections that have closed, so that they do not count towards the limit.
         while tasks.try_join_next().is_some() {}
-        open.retain(|task| !task.is_finished());
-        if open.len() >= MAX_CONNECTIONS
-            && let Some(oldest) = open.pop_front()
+        connections.retain(|task| !task.is_finished());
+        if connections.len() >= MAX_CONNECTIONS
+            && let Some(oldest) = connections.pop_front()
         {
             oldest.abort();
         }
 
         let respond = respond.clone();
-        open.push_back(tasks.spawn(async move {
+        connections.push_back(tasks.spawn(async move {
             // Only the latency of pipelined queries depends on this.
             let _ = stream.set_nodelay(true);
+            // Answer one query after another, until an exchange fails or times out.
             while let Ok(Some(())) = tokio::time::timeout(EXCHANGE_TIMEOUT, exchange(&mut stream, &respond)).await {}
         }));
     }

@@ -50,6 +50,7 @@ pub async fn advertise(
         pool.announce(&announcement).await;
     }
 
+    // An empty announcement withdraws the services. Give gossip time to spread it before leaving.
     checks.shutdown().await;
     pool.announce(&Announcement::default()).await;
     tokio::time::sleep(LINGER).await;

@@ -67,6 +67,9 @@ fn list(services: &Services) -> Result<(), Failure> {
     output::print(&table.text())
 }
 
+/// Joins the gossip pool and advertises this machine's services until SIGTERM or SIGINT, then withdraws them.
+///
+/// Fails if the machine loses the advertised address, so that systemd restarts the advertiser.
 async fn serve(config: Config, key: &PoolKey) -> Result<(), Failure> {
     let ip = match config.address {
         Some(ip) => ip,

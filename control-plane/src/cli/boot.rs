@@ -81,6 +81,8 @@ enum PreflightError {
 }
 
 impl BootArgs {
+    /// Runs `control-plane boot`: builds this controller's configuration from the cluster file, the machine's identity
+    /// and the secret store, validates it, and runs the boot steps.
     pub(super) fn execute(self) -> Result<(), Failure> {
         let file = read_cluster_file(&self.file)?;
         let (name, cluster) = select_cluster(&self.file, &file, self.cluster.as_deref())?;
@@ -91,7 +93,8 @@ impl BootArgs {
         let runtime = super::runtime()?;
         let machine = runtime.block_on(machine(self.machine.as_deref(), &file))?;
         let mut cluster = cluster.clone();
-        if machine_file(self.machine.as_deref()).is_none() {
+        let uses_ec2_metadata = machine_file(self.machine.as_deref()).is_none();
+        if uses_ec2_metadata {
             // Clients outside the VPC connect to the Elastic IP.
             let public = runtime.block_on(Metadata::default().public_address()).map_err(metadata_failure)?;
             cluster.api_sans.extend(public.map(|address| address.to_string()));
@@ -122,38 +125,43 @@ impl BootArgs {
 
         let users = if self.root == "/" { Users::look_up()? } else { Users::default() };
         let boot = Boot { controller: &controller, root: &self.root, owners: &users };
-        runtime.block_on(self.run(&boot, Spec::controller(&file, &controller).as_ref()))
+        let datadog_agent = Spec::controller(&file, &controller);
+        runtime.block_on(self.run(&boot, datadog_agent.as_ref()))
     }
 
+    /// Runs the boot steps in order, starting at `--from`, or only previews them if `self.plan` is set. Under a root
+    /// other than `/`, runs only the steps that write files.
+    ///
     /// Prints each step's changes as soon as it finishes, since a step can take minutes.
-    async fn run(&self, boot: &Boot<'_>, agent: Option<&Spec>) -> Result<(), Failure> {
+    async fn run(&self, boot: &Boot<'_>, datadog_agent: Option<&Spec>) -> Result<(), Failure> {
         let steps = if self.root == "/" { &Step::ALL[..] } else { &Step::DISK };
-        let row = |step: &str, what: &str| output::print(&format!("{step:<14}{what}\n"));
-        row("STEP", if self.plan { "WOULD CHANGE" } else { "CHANGED" })?;
+        let print_row = |step: &str, what: &str| output::print(&format!("{step:<14}{what}\n"));
+        print_row("STEP", if self.plan { "WOULD CHANGE" } else { "CHANGED" })?;
 
-        let mut is_converged = true;
+        let mut has_earlier_changes = false;
         for step in steps.iter().filter(|step| self.from.is_none_or(|from| **step >= from)) {
             let name = step.to_string();
             let now = Timestamp::now();
             let outcome = if self.plan { boot.preview(*step, now).await } else { boot.run(*step, now).await };
             let changes = match outcome {
                 Ok(changes) => changes.iter().map(Change::to_string).collect(),
-                Err(_) if self.plan && !is_converged => vec!["unknown until earlier steps are applied".into()],
+                // A preview applies nothing, so this step may lack what an earlier one would have created.
+                Err(_) if self.plan && has_earlier_changes => vec!["unknown until earlier steps are applied".into()],
                 Err(error) => return Err(boot_failure(error)),
             };
-            is_converged &= changes.is_empty();
+            has_earlier_changes |= !changes.is_empty();
 
             if changes.is_empty() {
-                row(&name, "nothing")?;
+                print_row(&name, "nothing")?;
             }
             for change in changes {
-                row(&name, &change)?;
+                print_row(&name, &change)?;
             }
 
             // Before the components start, so that a controller that is stuck booting is monitored too.
             if *step == Step::Files {
-                for change in datadog::setup(agent, &self.root, self.plan).await {
-                    row("datadog", &change)?;
+                for change in datadog::setup(datadog_agent, &self.root, self.plan).await {
+                    print_row("datadog", &change)?;
                 }
             }
         }

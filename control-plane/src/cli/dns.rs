@@ -47,8 +47,13 @@ impl DnsArgs {
         runtime.map_err(Failure::failed)?.block_on(self.serve())
     }
 
+    /// Serves DNS until SIGTERM, or until the server or the watch of services fails.
+    ///
+    /// Node records come from the Kubernetes API, given a kubeconfig. Service records come from the gossip pool, given
+    /// its address and key. Both update `zones`, from which the server answers.
     async fn serve(self) -> Result<(), Failure> {
         let mut terminate = signal(SignalKind::terminate()).map_err(Failure::failed)?;
+        // Only to fail early on a bad kubeconfig. The Node watch creates its own client.
         if let Some(path) = &self.kubeconfig {
             let context = Code::InvalidKubeconfig.error("cannot configure the Kubernetes API client");
             kube_client::connect(path).await.context(context).map_err(failed)?;
@@ -67,6 +72,7 @@ impl DnsArgs {
 
         let nodes = self.kubeconfig.as_ref().map(|path| Box::pin(node_watch::run(path, &zones)));
         let services = pool.as_ref().map(|pool| follow_services(pool, &zones));
+        // A source that is not configured yields `None`, which disables its branch.
         tokio::select! {
             Some(never) = OptionFuture::from(nodes) => match never {},
             Some(error) = OptionFuture::from(services) => return Err(failed(error)),

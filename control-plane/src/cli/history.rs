@@ -94,9 +94,13 @@ impl SiteCommand for HistoryArgs {
         &self.site
     }
 
+    /// Prints the changes to Kubernetes objects that the backups record and the arguments select.
+    ///
+    /// Each change is printed as it is found, so the first one also prints the table's heading or opens the JSON array.
     async fn run_on(&self, site: &impl Site) -> Result<()> {
         let mut is_empty = true;
-        let show = |change: Change| {
+        let print_change = |change: Change| {
+            // A change without an object name is a restore of the whole cluster, which no name filters out.
             if change.name.as_ref().is_some_and(|name| !self.selects(name)) {
                 return Ok(());
             }
@@ -119,7 +123,7 @@ impl SiteCommand for HistoryArgs {
         };
 
         let since = self.since.clone().map(Selector::At).or(self.revision.map(Selector::Revision));
-        history::changes(&site.e2d()?, since, self.deleted, show).await?;
+        history::changes(&site.e2d()?, since, self.deleted, print_change).await?;
 
         if self.output == Format::Json {
             return print(if is_empty { "[]\n" } else { "\n]\n" });
@@ -253,6 +257,9 @@ impl SiteCommand for UndoArgs {
         &self.site
     }
 
+    /// Runs `control-plane undo`: plans the restore of an object from the backups, and applies it only with `--yes`.
+    ///
+    /// Prints the action for each affected object even if the restore is refused or fails, and then returns that error.
     async fn run_on(&self, site: &impl Site) -> Result<()> {
         let request = Request {
             target: self.object.clone(),
@@ -272,6 +279,7 @@ impl SiteCommand for UndoArgs {
             ));
         }
 
+        // `check` writes nothing: it fails if the restore would be refused.
         let outcome = if self.yes { undo.run(site).await } else { undo.check() };
         if self.output == Format::Json {
             let objects = undo.verdicts().iter().map(|(Name { resource, namespace, name }, verdict)| {
@@ -291,6 +299,7 @@ impl SiteCommand for UndoArgs {
 
         let mut table = Table::new(&["ACTION", "OBJECT", "REASON"]);
         let mut rows: Vec<_> = undo.verdicts().iter().collect();
+        // Objects to write come first, and refused ones last.
         rows.sort_by_key(|(_, verdict)| (matches!(verdict, Verdict::Refuse(_)), !verdict.is_write()));
         for (name, verdict) in rows {
             let (action, reason) = describe(verdict);

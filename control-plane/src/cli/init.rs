@@ -105,6 +105,8 @@ impl InitArgs {
 
     /// Returns the text of the starter cluster file. Values are written as JSON, which is valid YAML whatever they
     /// contain.
+    ///
+    /// Without `--allow`, the file describes only controllers, and the other sections are commented out.
     fn starter(&self) -> String {
         let (network, load_balancer) = if self.uses_default_vpc() {
             (DEFAULT_VPC.into(), "{}")

@@ -46,6 +46,8 @@ pub struct InstallerArgs {
 }
 
 impl InstallerArgs {
+    /// Writes a directory that installs a controller or a worker on another machine: `install.sh`, the package of
+    /// binaries, the cluster's settings, and the list of components to download. Installs nothing here.
     pub(super) fn run(self) -> Result<(), Failure> {
         let file = read_cluster_file(&self.file)?;
         let (_, cluster) = select_cluster(&self.file, &file, self.cluster.as_deref())?;

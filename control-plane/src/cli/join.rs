@@ -81,6 +81,9 @@ pub struct JoinArgs {
 }
 
 impl JoinArgs {
+    /// Runs `control-plane join`: validates the settings, configures this machine as a worker, and prints the changes.
+    ///
+    /// If joining fails partway, prints the changes made so far before it returns the error.
     pub(super) fn run(self) -> Result<(), Failure> {
         let runtime = super::runtime()?;
         let file = read_cluster_file(&self.file)?;
@@ -98,8 +101,8 @@ impl JoinArgs {
 
         let mut lines: Vec<String> = changes.iter().map(ToString::to_string).collect();
         if outcome.is_ok() {
-            let agent = Spec::worker(&file, &worker);
-            lines.extend(runtime.block_on(datadog::setup(agent.as_ref(), &self.root, self.dry_run)));
+            let datadog_agent = Spec::worker(&file, &worker);
+            lines.extend(runtime.block_on(datadog::setup(datadog_agent.as_ref(), &self.root, self.dry_run)));
             if self.root == "/" {
                 runtime.block_on(crate::node::host_dns::warn_if_bypassed());
             }

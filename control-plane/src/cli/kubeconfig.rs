@@ -55,6 +55,10 @@ pub struct KubeconfigArgs {
 }
 
 impl KubeconfigArgs {
+    /// Writes a kubeconfig for the cluster and prints its path.
+    ///
+    /// By default it has an admin certificate, and is merged into an existing file. With `--aws` it authenticates
+    /// through IAM and is meant to be shared, so an existing file, which may hold private keys, is refused.
     pub(super) fn execute(self) -> Result<(), Failure> {
         let file = read_cluster_file(&self.file)?;
         let (name, cluster) = select_cluster(&self.file, &file, self.cluster.as_deref())?;
@@ -72,10 +76,12 @@ impl KubeconfigArgs {
             Failure::boxed(Exit::Usage, error.into(), Some("pass --server https://ADDRESS:PORT".into()))
                 .reason(Code::ApiEndpointUnknown)
         })?;
+        // An older controller's certificate lacks its Elastic IP, so clients verify a fixed name instead.
         let tls_server_name = is_public_address(&server).then_some(SERVER_NAME);
         let mut endpoint = Endpoint { file: &file, cluster, name: &name, server, tls_server_name };
 
         let runtime = super::runtime()?;
+        // Besides reading the secrets, this may point `endpoint` at a server that is reachable from here.
         let secrets = runtime.block_on(Box::pin(self.look_up(&mut endpoint)));
         // Dropping the runtime would wait for a stuck DNS lookup.
         runtime.shutdown_background();

@@ -93,6 +93,7 @@ pub struct StatusArgs {
 }
 
 impl LocalArgs {
+    /// Runs a `control-plane local` subcommand on the control plane in the state directory.
     pub(super) fn execute(self) -> Result<(), Failure> {
         let directory = self.folder.unwrap_or_else(default_directory);
         let state_dir = StateDir(camino::absolute_utf8(directory).map_err(Failure::failed)?);
@@ -108,6 +109,7 @@ impl LocalArgs {
             }
             LocalVerb::Kill { number } => commands::kill(&state_dir, number),
             LocalVerb::Pause => commands::pause(&state_dir),
+            // Without new options, `up` uses the saved ones.
             LocalVerb::Resume => commands::up(&state_dir, None),
             LocalVerb::Snapshot(options) => options.run_local(&state_dir),
             LocalVerb::Restore(options) => options.run_local(&state_dir),
@@ -119,6 +121,7 @@ impl LocalArgs {
                     );
                 }
             }),
+            // The background process that `up` starts.
             LocalVerb::Tend => supervisor::run(&state_dir),
         };
         outcome.map_err(failed)
@@ -138,6 +141,8 @@ impl UpArgs {
 }
 
 impl StatusArgs {
+    /// Prints the status that the local supervisor last saved, as JSON or with one row per component. If the supervisor
+    /// is not running, that status is stale, so an empty one is printed.
     fn execute(&self, state_dir: &StateDir) -> Result<(), Failure> {
         let is_running = commands::is_running(state_dir).map_err(failed)?;
         let saved: Option<ClusterStatus> = state_dir.read(STATUS_FILE).map_err(Failure::failed)?;
@@ -151,9 +156,9 @@ impl StatusArgs {
 
         let mut table = Table::new(&["CONTROLLER", "ADDRESS", "COMPONENT", "STATE", "PID", "RESTARTS", "MEMORY"]);
         for controller in &status.controllers {
-            let head = [controller.number.to_string(), controller.address.to_string()];
+            let controller_cells = [controller.number.to_string(), controller.address.to_string()];
             if let Some(error) = &controller.trouble {
-                table.row(head.clone().into_iter().chain(["-".into(), error.clone()]));
+                table.row(controller_cells.clone().into_iter().chain(["-".into(), error.clone()]));
             }
 
             for component in &controller.programs {
@@ -164,8 +169,9 @@ impl StatusArgs {
                 };
                 let pid = component.pid.map(|pid| pid.to_string()).unwrap_or_default();
                 let memory = component.pid.map(|pid| format!("{} MB", memory_megabytes(pid))).unwrap_or_default();
-                let rest = [component.name.clone(), state.into(), pid, component.restarts.to_string(), memory];
-                table.row(head.clone().into_iter().chain(rest));
+                let component_cells =
+                    [component.name.clone(), state.into(), pid, component.restarts.to_string(), memory];
+                table.row(controller_cells.clone().into_iter().chain(component_cells));
             }
         }
         output::print(&table.text())

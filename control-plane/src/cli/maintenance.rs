@@ -98,6 +98,10 @@ impl RollArgs {
         self.common.target.run(async |target| Box::pin(self.roll(&target)).await)
     }
 
+    /// Runs `control-plane roll`: lists the selected instances that need replacing, asks for confirmation, and replaces
+    /// them. Also continues a roll that was interrupted.
+    ///
+    /// A dry run changes nothing, and fails if the roll would be refused or would have to wait.
     async fn roll(&self, target: &Target) -> Result<()> {
         let (scope, selection) = match &self.node_groups[..] {
             [] if self.controllers => (Scope::Controllers, "controllers".to_owned()),
@@ -107,13 +111,16 @@ impl RollArgs {
         let options = RollOptions { force: self.force, disable_eviction: self.disable_eviction, scope };
         let task = Task::Roll { options, soak: self.soak };
 
+        // `record` is the saved progress of operations. Its `roll` is set while a roll is unfinished.
         let (world, mut record) = observe(&self.common.load(target).await?).await?;
         check_node_groups(&world, &self.node_groups)?;
+        // A refusal is an error. A blocker is a condition that the roll would wait for first.
         let blocker = task.preflight(&world, &record)?;
         let controllers = roll_order(&world, &record, options);
         let workers = workers_to_replace(&world, &record, options);
 
         if !controllers.is_empty() {
+            // With a mismatched service account key, a new controller would look healthy but sign invalid tokens.
             signing_key::check(target).await?;
             // New controllers may encrypt Secrets with a rotated key, without which the replica is unreadable.
             if !self.dry_run {
@@ -130,8 +137,9 @@ impl RollArgs {
         }
 
         // Even a node group without workers may have to be moved to its new launch template version.
-        let is_held = world.node_groups.iter().any(|node_group| node_group.is_held && scope.has(node_group));
-        let has_work = has_instances || is_held || record.roll.is_some() || blocker.is_some();
+        let has_deferred_update =
+            world.node_groups.iter().any(|node_group| node_group.is_held && scope.has(node_group));
+        let has_work = has_instances || has_deferred_update || record.roll.is_some() || blocker.is_some();
         if has_work {
             if self.dry_run {
                 if !has_instances {

@@ -46,6 +46,10 @@ impl OutputsArgs {
         output::print(&table.text())
     }
 
+    /// Returns what `control-plane outputs` prints: the add-on facts with `--facts`, and otherwise the stack's outputs.
+    ///
+    /// JSON output also has the kubeconfigs, in the layout of `pulumi stack output --json`. An admin certificate is
+    /// issued only with `--show-secrets`.
     async fn collect(&self, deployed: &Deployed) -> Result<Value> {
         let Deployed { target, outputs, .. } = deployed;
         if self.facts {
@@ -65,8 +69,8 @@ impl OutputsArgs {
         let endpoint = deployed.endpoint();
         let ca = target.aws.parameter(&format!("{}/{CA_BUNDLE}", target.names.secrets_path())).await?;
         let ca = ca.ok_or_else(|| SecretReadError::NoSecret(CA_BUNDLE.into()))?;
-        let iam = endpoint.iam(&ca, Some(&outputs.admin_role_arn), None)?;
-        value["iam_kubeconfig"] = json!(target.cluster.enable_iam_authenticator.then_some(iam.as_str()));
+        let iam_config = endpoint.iam(&ca, Some(&outputs.admin_role_arn), None)?;
+        value["iam_kubeconfig"] = json!(target.cluster.enable_iam_authenticator.then_some(iam_config.as_str()));
 
         value["admin_kubeconfig"] = if self.show_secrets {
             endpoint.admin(&target.secrets().await?, None)?.as_str().into()

@@ -29,6 +29,8 @@ pub struct PreviewArgs {
 }
 
 impl PreviewArgs {
+    /// Runs `control-plane plan`. With `--offline`, calls no AWS API: renders the stacks and add-ons from the cluster
+    /// file alone, and prints a summary and the number of resources of each type.
     pub(super) fn run(self) -> Result<(), Failure> {
         if !self.offline {
             return self.plan.run(self.output);

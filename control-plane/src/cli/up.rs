@@ -135,7 +135,11 @@ impl UpArgs {
         output::print(&report)
     }
 
-    /// Runs the steps that need the lock, and returns the final report.
+    /// Runs the part of `up` that needs the cluster's operation lock: deploys the stacks, waits for the API, writes the
+    /// kubeconfigs and applies the add-ons. Returns the report to print.
+    ///
+    /// `changes` counts the changes made before the lock was taken. With `--no-wait`, or if the cluster is not running,
+    /// the steps that need the API are skipped.
     async fn deploy(&self, request: &Request, lock: &Lock, mut changes: usize) -> Result<String> {
         changes += Box::pin(up::converge(request, lock)).await?;
 
@@ -150,12 +154,13 @@ impl UpArgs {
         if !self.no_wait && record.activity(&groups) == Activity::Running {
             let address = up::wait_for_api(&deployed, &admin, self.plan.timeout).await?;
             api_socket = Some(admin.socket(address));
+            // A backup restored from another region contains Nodes that the node controller cannot look up.
             changes += Box::pin(up::delete_source_nodes(request, &admin)).await?;
         }
 
-        let default = |user| format!("{}-{user}.kubeconfig", target.name).into();
-        let admin_path = self.kubeconfig.clone().unwrap_or_else(|| default("admin"));
-        let iam_path = self.iam_kubeconfig.clone().unwrap_or_else(|| default("iam"));
+        let default_path = |user| format!("{}-{user}.kubeconfig", target.name).into();
+        let admin_path = self.kubeconfig.clone().unwrap_or_else(|| default_path("admin"));
+        let iam_path = self.iam_kubeconfig.clone().unwrap_or_else(|| default_path("iam"));
         up::write_kubeconfigs(&deployed, &secrets, api_socket, &admin_path, &iam_path).await?;
 
         if api_socket.is_some() && !self.skip_addons {
@@ -178,6 +183,8 @@ impl UpArgs {
         Ok(lines.join("\n") + "\n")
     }
 
+    /// Applies the add-ons, and returns the number of changes. Asks before deleting objects, unless `--yes` is given.
+    /// Waits for the add-ons and then the workers to be ready, unless `no_wait_addons` is set.
     async fn install_addons(&self, deployed: &Deployed, admin: &Admin, kubeconfig: Utf8PathBuf) -> Result<usize> {
         // kube-proxy gets the version of whichever API server answers, and must not be newer than the oldest.
         if up::has_mixed_versions(deployed, admin).await? {
@@ -195,7 +202,7 @@ impl UpArgs {
             let deletions = Box::pin(up::addon_deletions(&spec, connection.clone(), self.plan.timeout)).await?;
             if !deletions.is_empty() {
                 progress::line(&deletions.join("\n"));
-                // This thread has to keep renewing the lock.
+                // The prompt blocks, and this thread has to keep renewing the operation lock.
                 let confirm = self.confirm;
                 tokio::task::spawn_blocking(move || confirm.ask("Delete these add-on objects?")).await??;
             }

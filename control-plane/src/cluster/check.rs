@@ -31,11 +31,12 @@ impl fmt::Display for Problem {
 
 /// Returns all validation errors, in file order.
 pub(super) fn problems(file: &ClusterFile) -> Vec<Problem> {
-    let mut found = Vec::new();
+    let mut problems = Vec::new();
     if file.clusters.is_empty() {
-        found.push(Problem { cluster: String::new(), what: "`clusters` is empty; define at least one cluster".into() });
+        problems
+            .push(Problem { cluster: String::new(), what: "`clusters` is empty; define at least one cluster".into() });
     }
-    found.extend(environment_problems(file).into_iter().map(|what| Problem { cluster: String::new(), what }));
+    problems.extend(environment_problems(file).into_iter().map(|what| Problem { cluster: String::new(), what }));
 
     let mut names = BTreeSet::new();
     for (index, cluster) in file.clusters.iter().enumerate() {
@@ -51,18 +52,18 @@ pub(super) fn problems(file: &ClusterFile) -> Vec<Problem> {
             messages.push("duplicate cluster name".into());
         }
         for other in &file.clusters[..index] {
-            let own = cluster.service_cidr;
-            let theirs = other.service_cidr;
-            let overlaps = own.contains(&theirs) || theirs.contains(&own);
+            let cidr = cluster.service_cidr;
+            let other_cidr = other.service_cidr;
+            let overlaps = cidr.contains(&other_cidr) || other_cidr.contains(&cidr);
             if overlaps {
-                messages.push(format!("service_cidr {own} overlaps {theirs} of another cluster"));
+                messages.push(format!("service_cidr {cidr} overlaps {other_cidr} of another cluster"));
             }
         }
 
-        found.extend(messages.into_iter().map(|what| Problem { cluster: name.clone(), what }));
+        problems.extend(messages.into_iter().map(|what| Problem { cluster: name.clone(), what }));
     }
 
-    found
+    problems
 }
 
 fn environment_problems(file: &ClusterFile) -> Vec<String> {
@@ -81,6 +82,7 @@ fn environment_problems(file: &ClusterFile) -> Vec<String> {
     messages
 }
 
+/// Validates one cluster's names, URLs, add-on settings and Service CIDR. Returns a message for each error.
 fn cluster_problems(file: &ClusterFile, cluster: &Cluster) -> Vec<String> {
     let mut messages = Vec::new();
     let endpoint = file.endpoint(cluster);
@@ -134,6 +136,7 @@ fn cluster_problems(file: &ClusterFile, cluster: &Cluster) -> Vec<String> {
         let [smallest, largest] = [HOST_BITS.start(), HOST_BITS.end()].map(|bits| cidr.max_prefix_len() - bits);
         messages.push(format!("service_cidr {cidr} must be between /{largest} and /{smallest}"));
     } else if cluster.coredns_clusterip_index < 2 || cluster.dns_address().is_none() {
+        // Index 0 is the network address, and index 1 belongs to the `kubernetes` Service.
         let index = cluster.coredns_clusterip_index;
         messages.push(format!("coredns_clusterip_index {index} must be at least 2 and within {cidr}"));
     }

@@ -12,7 +12,11 @@ const PULUMI_KEYS: [&str; 4] = ["encryptionsalt", "encryptedkey", "secretsprovid
 /// The prefix of the stack's own config keys.
 const STACK_PREFIX: &str = "k8s-controllers:";
 
-/// Converts a stack file to the cluster file format. Returns `None` if `tree` is not a stack file.
+/// Converts a Pulumi stack file to the cluster file format: the keys under `config` move to the top level, and are
+/// renamed or lose their prefix.
+///
+/// Returns `None` if `tree` has no `config` mapping, and so is not a stack file. Fails on an unknown key or an
+/// encrypted value.
 pub(super) fn convert(tree: Value) -> Result<Option<Value>, String> {
     let Value::Object(mut top) = tree else { return Ok(None) };
     let Some(Value::Object(config)) = top.remove("config") else { return Ok(None) };
@@ -34,6 +38,7 @@ pub(super) fn convert(tree: Value) -> Result<Option<Value>, String> {
             (Some(name), _) | (None, Some(name)) => {
                 file.insert(name.to_owned(), without_nulls(value));
             }
+            // AWS is the only provider, so the cluster file has no such field.
             (None, None) if key == "thunder:provider" && value == "aws" => {}
             (None, None) => {
                 return Err(format!("unknown key `{key}` under `config`; expected the prefix `{STACK_PREFIX}`"));

@@ -70,6 +70,7 @@ impl Warnings {
         }
     }
 
+    /// Adds a warning for each malformed VPC, AMI, subnet or AMI owner ID, and for each repeated subnet.
     fn ids(&mut self, file: &ClusterFile) {
         let is_id = |id: &str, prefix| {
             id.strip_prefix(prefix)

@@ -42,6 +42,7 @@ pub(crate) async fn run(api_server: SocketAddr, peers: &[SocketAddr], ca: &Utf8P
     }
 }
 
+/// Performs one planned watchdog action and updates `state`. Fails only if a unit cannot be killed or restarted.
 async fn apply(action: Action, state: &mut State) -> Result<(), UnitError> {
     match action {
         Action::KillApiServer { peer, outage } => {
@@ -60,11 +61,13 @@ async fn apply(action: Action, state: &mut State) -> Result<(), UnitError> {
             let units = STALE_AFTER_RESTORE.join(" and ");
             tracing::info!(reason = %Code::EtcdEpochChanged, epoch, units, "etcd serves a new epoch; restarting units");
 
+            // After an etcd restore, their caches are newer than the data. `try-restart` starts no stopped unit.
             for unit in STALE_AFTER_RESTORE {
                 systemd::systemctl("try-restart", unit).await?;
             }
         }
         Action::RecordEpoch(epoch) => {
+            // The file matters only after a restart of the watchdog, so a failed write is not fatal.
             if let Err(error) = fs_err::write(EPOCH_FILE, &epoch.0) {
                 tracing::warn!(reason = %Code::SystemError, error = %chain(&error), "cannot record the epoch");
             }

@@ -38,8 +38,9 @@ pub fn up(dir: &StateDir, options: Option<&Options>) -> Result<()> {
     let has_files = || dir.0.read_dir().is_ok_and(|mut entries| entries.next().is_some());
     let saved = dir.read::<Options>(OPTIONS_FILE)?;
     match (options, saved) {
+        // Resuming: only check that there are saved options.
         (None, _) => drop(dir.options()?),
-        // `down --delete` removes the whole directory.
+        // Do not adopt a directory with unrelated files, because `down --delete` would remove them.
         (Some(_), None) if has_files() => {
             let message = format!("{} contains other files; pass a new or empty directory as --state-dir", dir.0);
             bail!(Code::StateDirectoryNotEmpty.error(message))
@@ -126,10 +127,13 @@ fn start_supervisor(dir: &StateDir) -> Result<()> {
     Ok(())
 }
 
+/// Polls the status file of the background supervisor until the local control plane is ready.
+///
+/// Fails if the supervisor exits, a component crash-loops, or `READY_TIMEOUT` passes. Stops nothing on failure.
 fn wait_until_ready(dir: &StateDir) -> Result<()> {
     let mut progress = Progress::start();
     // Earlier restarts do not count towards a crash loop.
-    let previous: ClusterStatus = dir.read(STATUS_FILE)?.unwrap_or_default();
+    let initial_status: ClusterStatus = dir.read(STATUS_FILE)?.unwrap_or_default();
 
     loop {
         std::thread::sleep(POLL_INTERVAL);
@@ -146,7 +150,7 @@ fn wait_until_ready(dir: &StateDir) -> Result<()> {
             bail!(Code::LocalSupervisorFailed.error(format!("the supervisor exited: {cause}")));
         }
 
-        if let Some((number, program)) = crash_looping(&status, &previous) {
+        if let Some((number, program)) = crash_looping(&status, &initial_status) {
             let log = dir.log(number, program);
             let cause = crash::describe(&log)?;
             bail!(Code::ComponentCrashLooping.error(format!(

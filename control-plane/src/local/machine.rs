@@ -79,6 +79,10 @@ impl Machine {
         }
     }
 
+    /// Takes a local controller one step towards running, without waiting for readiness. Called at each poll.
+    ///
+    /// Writes its files on the first call, starts or restarts its components in order, and creates the RBAC objects
+    /// once all have been ready. After `control-plane local kill`, instead kills the components and deletes the disk.
     async fn ensure_running(&self, running: &mut Running) -> Result<()> {
         if self.dir.kill_request(self.number).exists() {
             // The supervisor removes the kill request once it sees that the controller is gone. The replacement then
@@ -95,16 +99,16 @@ impl Machine {
         }
 
         // A unit starts only after all earlier ones have been ready.
-        let mut may_start = true;
+        let mut all_were_ready = true;
         for unit in &mut running.units {
-            if may_start {
+            if all_were_ready {
                 unit.supervise().await.with_context(|| format!("cannot run {}", unit.name()))?;
             }
-            may_start &= unit.was_ready();
+            all_were_ready &= unit.was_ready();
         }
 
         self.restart_after_restore(running).await;
-        if may_start && !running.has_rbac {
+        if all_were_ready && !running.has_rbac {
             self.boot(&[Step::Rights]).await?;
             running.has_rbac = true;
         }

@@ -32,7 +32,7 @@ impl Backends {
     }
 }
 
-/// Starts the proxy on a thread that lives as long as the process.
+/// Starts a TCP proxy from `port` to the API servers, on a thread that lives as long as the process.
 ///
 /// It listens in the caller's network namespace and connects from `namespace`.
 pub(super) fn open(

@@ -47,14 +47,16 @@ pub fn run(dir: &StateDir) -> Result<()> {
     }
 
     let store = DirectorySecretStore(dir.secret_store());
-    let owner = secrets::ClusterIdentity { cluster: &name, environment: "local", key_type: cluster.key_type.into() };
-    runtime.block_on(secrets::create_missing(&store, owner, Timestamp::now()))?;
+    let cluster_identity =
+        secrets::ClusterIdentity { cluster: &name, environment: "local", key_type: cluster.key_type.into() };
+    runtime.block_on(secrets::create_missing(&store, cluster_identity, Timestamp::now()))?;
     let secrets = runtime.block_on(SharedSecrets::read(&store))?;
 
     let binaries = find_binaries(&options.programs)?;
     let directories = options.programs.iter().map(|directory| directory.as_str().to_owned());
-    let path = directories.chain(std::env::var("PATH")).collect::<Vec<_>>().join(":");
+    let search_path = directories.chain(std::env::var("PATH")).collect::<Vec<_>>().join(":");
 
+    // Controllers all use the same ports, so several need a network namespace each, and a proxy in front.
     let network = if options.controllers > 1 { Some(Network::new(options.controllers)?) } else { None };
     let addresses: Vec<IpAddr> = match &network {
         Some(network) => (1..=options.controllers).map(|number| network.node(number).address().into()).collect(),
@@ -67,6 +69,7 @@ pub fn run(dir: &StateDir) -> Result<()> {
             .with_context(|| Code::LocalNetworkFailed.error(format!("cannot listen on port {}", options.port)))?;
     }
 
+    // Each controller runs on its own thread, which follows the desired state and reports its status.
     let (requests, desired) = watch::channel(DesiredState::Up);
     let mut statuses = Vec::new();
     for (number, address) in (1..).zip(&addresses) {
@@ -96,7 +99,7 @@ pub fn run(dir: &StateDir) -> Result<()> {
             dir: dir.clone(),
             controller,
             binaries: binaries.clone(),
-            path: path.clone(),
+            path: search_path.clone(),
             backends: backends.clone(),
         };
 
@@ -108,13 +111,17 @@ pub fn run(dir: &StateDir) -> Result<()> {
 }
 
 /// Relays the desired state to the controllers and publishes their status, until they have stopped on request.
+///
+/// The CLI writes the desired state to a file in `dir`, and reads the status from another. Fails if a controller's
+/// thread exits.
 async fn watch(
     dir: &StateDir,
     requests: &watch::Sender<DesiredState>,
     statuses: &[watch::Receiver<Report>],
 ) -> Result<()> {
-    let mut previous = None;
+    let mut last_written = None;
     loop {
+        // `has_changed` fails once the thread has dropped its sender.
         if let Some(dead) = statuses.iter().position(|status| status.has_changed().is_err()) {
             bail!(Code::LocalSupervisorFailed.error(format!("the thread of controller {} exited", dead + 1)));
         }
@@ -127,7 +134,7 @@ async fn watch(
         let is_applied = reports.iter().all(|report| report.applied == desired);
         let status = ClusterStatus { controllers: reports.into_iter().map(|report| report.status).collect() };
         let is_stopped = status.controllers.iter().all(|controller| controller.programs.is_empty());
-        if previous.as_ref() != Some(&status) {
+        if last_written.as_ref() != Some(&status) {
             dir.write(STATUS_FILE, &status)?;
         }
 
@@ -138,14 +145,15 @@ async fn watch(
                 fs_err::remove_file(kill_request)?;
             }
         }
-        previous = Some(status);
+        last_written = Some(status);
 
-        let is_converged = match desired {
+        let may_exit = match desired {
             DesiredState::Up => false,
             DesiredState::Off => true,
+            // Unlike `Off`, this state also deletes the disks.
             DesiredState::Gone => (1..).zip(statuses).all(|(number, _)| !dir.disk(number).exists()),
         };
-        if is_applied && is_stopped && is_converged {
+        if is_applied && is_stopped && may_exit {
             return Ok(());
         }
 

@@ -115,7 +115,10 @@ impl Boot<'_> {
         Ok(applied)
     }
 
-    /// Observes one resource and plans its changes.
+    /// Observes one resource of this controller, and returns the changes that it needs, without applying them.
+    ///
+    /// An empty list means that it is up to date. The CA and the containerd configuration are only checked: they yield
+    /// an error or no changes.
     async fn changes(&self, resource: &Resource, now: Timestamp) -> Result<Vec<Change>, Cause> {
         let node = &self.controller.machine.node;
         Ok(match resource {
@@ -132,8 +135,8 @@ impl Boot<'_> {
             }
             Resource::SessionManager => session_manager::changes().await,
             Resource::Certificate(wanted) => {
-                let (ca, found) = observe::certificate(self, wanted)?;
-                plan::certificate(wanted, &found, &ca, now)?
+                let (ca, existing) = observe::certificate(self, wanted)?;
+                plan::certificate(wanted, &existing, &ca, now)?
             }
             Resource::KeyOwner { path, program } => {
                 Vec::from_iter(plan::key_owner(path, *program, self.owners.of(*program), observe::owner(path)))

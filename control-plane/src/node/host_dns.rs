@@ -72,7 +72,11 @@ fn routed_domains(clusters: impl Iterator<Item = String>, tag_namespace: &str, n
     Vec::from_iter(domains)
 }
 
-/// Creates the link and registers the relay. Idempotent. resolved keeps the settings across its own restarts.
+/// Makes systemd-resolved send queries for `domains`, and only those, to the local relay to cluster DNS.
+///
+/// resolved routes domains per network link, so this creates a link that carries no traffic. Fails if
+/// `/etc/resolv.conf` bypasses resolved; `link_stub` allows repointing its symlink at resolved's stub first.
+/// Idempotent. resolved keeps the settings across its own restarts.
 pub(crate) async fn configure(domains: &[String], link_stub: bool) -> Result<()> {
     let error = || {
         let hint = "install iproute2 and start systemd-resolved, then run `systemctl restart kube-host-dns`";

@@ -63,6 +63,11 @@ impl Join<'_> {
             .map_err(|_| Code::ClusterCaMismatch.error(message))?)
     }
 
+    /// Brings this worker's files, hostname, DNS resolvers and services up to date, in that order. Under a root other
+    /// than `/`, handles only the files.
+    ///
+    /// Appends each change to `changes`, so that the caller can report them even after an error. A dry run appends them
+    /// without applying them.
     async fn converge(&self, changes: &mut Vec<Change>) -> Result<(), Cause> {
         let Self { worker, root, .. } = self;
         for file in worker.files() {
@@ -79,10 +84,11 @@ impl Join<'_> {
         self.apply(plan::hostname(&worker.machine.node, &observe::hostname()), changes).await?;
         for name in RESOLVERS {
             let unit = systemd::observe(name).await?;
-            let age = observe::resolver_config_age(root, &worker.resolver_files());
-            self.apply(plan::resolver(name, &unit, age), changes).await?;
+            let config_age = observe::resolver_config_age(root, &worker.resolver_files());
+            self.apply(plan::resolver(name, &unit, config_age), changes).await?;
         }
 
+        // A dry run has not written the configuration that this would check.
         if !self.is_dry_run {
             boot::check_containerd(&worker.cluster, root).await?;
         }

@@ -96,7 +96,9 @@ impl Registrar {
         Self::connect(&controller.name, &controller.local_api_url(), root, now).await
     }
 
-    /// Like [`Self::new`], given only the cluster's name and the local API server's URL.
+    /// Creates an admin client for the local API server at the URL `server`. Sends no request.
+    ///
+    /// Signs a short-lived `system:masters` certificate with the CA under `root`. Its key stays in memory.
     pub(crate) async fn connect(
         cluster: &str,
         server: &str,

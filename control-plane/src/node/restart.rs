@@ -147,17 +147,22 @@ impl<'a> RestartLock<'a> {
         }
     }
 
-    /// Sets or clears the Lease's holder. If another controller holds it, returns that one and changes nothing.
+    /// Acquires or renews (`Some`) or releases (`None`) the Lease that lets one controller at a time restart
+    /// components.
+    ///
+    /// Returns `None` on success. If another controller holds the Lease or wins the race to write it, changes nothing
+    /// and returns a name for that controller. An expired Lease counts as free.
     async fn set_holder(&self, holder: Option<&str>) -> Result<Option<String>, RegistrationError> {
         let now = Timestamp::now();
         let client = Registrar::new(self.controller, self.root, now).await?.client();
         let leases: Api<Lease> = Api::namespaced(client, "kube-system");
         let failed = |source| api_error(&format!("Lease {LEASE}"), source);
 
-        let found = leases.get_opt(LEASE).await.map_err(failed)?;
-        let current_holder = found.as_ref().and_then(|lease| plan::holder_at(lease, now));
+        let existing = leases.get_opt(LEASE).await.map_err(failed)?;
+        let current_holder = existing.as_ref().and_then(|lease| plan::holder_at(lease, now));
         match current_holder {
             Some(other) if other != self.controller.machine.node => return Ok(Some(other)),
+            // Already released.
             None if holder.is_none() => return Ok(None),
             _ => {}
         }
@@ -171,7 +176,7 @@ impl<'a> RestartLock<'a> {
 
         // Both requests are conditional, so only one of several concurrent writers succeeds.
         let params = PostParams::default();
-        let written = if let Some(lease) = found {
+        let written = if let Some(lease) = existing {
             leases.replace(LEASE, &params, &Lease { spec: Some(spec), ..lease }).await
         } else {
             let metadata = ObjectMeta { name: Some(LEASE.into()), ..ObjectMeta::default() };

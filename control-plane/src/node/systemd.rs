@@ -152,6 +152,8 @@ pub fn children(pid: u32) -> io::Result<Vec<u32>> {
 }
 
 /// Reads a unit's state. If systemd is still setting up the main process, waits for it to exec.
+///
+/// The state has no `process` if none is running, or if it has not called exec within `EXEC_TIMEOUT`.
 pub(crate) async fn observe(name: &str) -> Result<UnitState, UnitError> {
     let started = Instant::now();
     loop {
@@ -164,9 +166,10 @@ pub(crate) async fn observe(name: &str) -> Result<UnitState, UnitError> {
             |key: &str| output.lines().find_map(|line| line.strip_prefix(key)?.strip_prefix('=')).unwrap_or("");
         let number = |key: &str| property(key).parse::<u32>().unwrap_or(0);
 
-        let forked = Duration::from_micros(property("ExecMainStartTimestampMonotonic").parse().unwrap_or(0));
+        let forked_at = Duration::from_micros(property("ExecMainStartTimestampMonotonic").parse().unwrap_or(0));
         let now = Duration::try_from(clock_gettime(ClockId::Monotonic)).unwrap_or_default();
-        let process = Process::read(number("MainPID"), now.saturating_sub(forked));
+        let process_age = now.saturating_sub(forked_at);
+        let process = Process::read(number("MainPID"), process_age);
 
         let is_before_exec = matches!(process, Ok(None));
         if !is_before_exec || started.elapsed() > EXEC_TIMEOUT {
@@ -211,12 +214,16 @@ async fn run_systemctl(verb: &'static str, option: &str, name: &'static str) -> 
     Err(UnitError::Refused { verb, name, said: String::from_utf8_lossy(&output.stderr).trim().to_owned() })
 }
 
-/// Waits until an up-to-date process is ready. `old_pid` may still answer probes, and does not count.
+/// Waits until the unit's process has the service's current environment and passes its readiness probe. `old_pid`, the
+/// process from before a restart, may still answer probes, and does not count.
+///
+/// Fails with `Deaf` if the ready process lacks the generated arguments, with `Hopeless` if the unit has failed or is
+/// crash-looping, and with `Late` after `READY_TIMEOUT`.
 pub(crate) async fn wait_until_ready(
     service: &Service,
     ca: &Utf8Path,
     old_pid: Option<u32>,
-    restarts: u32,
+    initial_restarts: u32,
 ) -> Result<(), UnitError> {
     let name = service.name;
     let mut progress = Progress::start();
@@ -232,8 +239,9 @@ pub(crate) async fn wait_until_ready(
             return if process.has_arguments(service) { Ok(()) } else { Err(UnitError::Deaf(name)) };
         }
 
+        // A unit stays `failed` from an earlier run while its start job is queued.
         let has_failed = unit.active_state == "failed" && !unit.has_pending_job;
-        let is_crash_looping = || unit.restarts >= restarts + CRASH_LOOP_RESTARTS;
+        let is_crash_looping = || unit.restarts >= initial_restarts + CRASH_LOOP_RESTARTS;
         if has_failed || is_crash_looping() {
             return Err(UnitError::Hopeless { name, said: describe_failure(name, progress.elapsed()).await? });
         }

@@ -88,6 +88,9 @@ impl Ca {
     ///
     /// The key is written first: after a crash, the next call can create a certificate for an existing key, whereas a
     /// certificate without its key is useless.
+    ///
+    /// With `IfExists::Keep`, an existing certificate is an error, and a key without one is reused. With
+    /// `IfExists::Replace`, the existing files are renamed, not deleted.
     pub fn init(
         files: &CaFiles,
         name: &Name,
@@ -106,18 +109,18 @@ impl Ca {
         let failed = |source| SaveError::Write { path: dir.into(), source };
         let _lock = durable::lock(dir).map_err(failed)?;
 
-        let found_key = exists(key)?;
-        let found_certificate = exists(certificate)?;
-        match (found_key, found_certificate, existing) {
+        let key_exists = exists(key)?;
+        let certificate_exists = exists(certificate)?;
+        match (key_exists, certificate_exists, existing) {
             (true, true, IfExists::Keep) => return Err(SaveError::Exists(key.into())),
             (false, true, IfExists::Keep) => {
                 return Err(SaveError::KeyElsewhere { certificate: certificate.into(), key: key.into() });
             }
             (true, false, IfExists::Keep) => {
                 let text = durable::read(key)?;
-                let found = PrivateKey::from_pem(&text.bytes)
+                let existing_key = PrivateKey::from_pem(&text.bytes)
                     .map_err(|source| SaveError::ExistingKey { path: key.into(), source })?;
-                let ca = Self::with_key(name, found, now)?;
+                let ca = Self::with_key(name, existing_key, now)?;
                 ca.create_certificate(certificate, owner)?;
                 return Ok((ca, InitOutcome::Completed));
             }
@@ -136,7 +139,7 @@ impl Ca {
         durable::create(key, text.as_bytes(), SECRET_MODE, owner).map_err(|error| save_error(key, error))?;
         ca.create_certificate(certificate, owner)?;
 
-        let outcome = if found_key || found_certificate { InitOutcome::Replaced } else { InitOutcome::Created };
+        let outcome = if key_exists || certificate_exists { InitOutcome::Replaced } else { InitOutcome::Created };
         Ok((ca, outcome))
     }
 

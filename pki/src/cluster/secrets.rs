@@ -147,8 +147,9 @@ pub async fn create_missing(
     // In each pair, the second secret is created before the first. Read the later one first, so that a concurrent run
     // is not mistaken for a loss.
     let cas = ClusterCa::ALL.map(|cluster_ca| (secret_name(cluster_ca, "crt"), secret_name(cluster_ca, "key")));
-    let [private, public] = SERVICE_ACCOUNT_KEY_FILES;
-    let others = [(public.to_owned(), private.to_owned()), (GOSSIP_KEY.into(), ENCRYPTION_KEYS.into())];
+    let [private_key_name, public_key_name] = SERVICE_ACCOUNT_KEY_FILES;
+    let others =
+        [(public_key_name.to_owned(), private_key_name.to_owned()), (GOSSIP_KEY.into(), ENCRYPTION_KEYS.into())];
     for (later, earlier) in cas.into_iter().chain(others) {
         let is_lost = store.read(&later).await?.is_some() && store.read(&earlier).await?.is_none();
         if is_lost {
@@ -167,18 +168,21 @@ pub async fn create_missing(
         }
     }
 
-    let signer = get_or_create_key(store, private, KeyType::Rsa2048, &mut created).await?;
-    if store.read(public).await?.is_none() {
-        create_if_absent(store, public, signer.public_pem().as_bytes(), false, &mut created).await?;
+    let service_account_key = get_or_create_key(store, private_key_name, KeyType::Rsa2048, &mut created).await?;
+    if store.read(public_key_name).await?.is_none() {
+        create_if_absent(store, public_key_name, service_account_key.public_pem().as_bytes(), false, &mut created)
+            .await?;
     }
 
+    // Both are random 256-bit keys. An encryption key is preceded by its name.
     for (name, label) in [(ENCRYPTION_KEYS, "key1 "), (GOSSIP_KEY, "")] {
         if store.read(name).await?.is_none() {
             let mut bytes = Zeroizing::new([0; 32]);
             let random = aws_lc_rs::rand::fill(bytes.as_mut_slice());
             random.map_err(|_| SecretsError::Key { name: name.into(), source: KeyError::Library })?;
             let line = Zeroizing::new(format!("{label}{}\n", *base64::encode(bytes.as_slice())));
-            create_if_absent(store, name, line.as_bytes(), true, &mut created).await?;
+            let is_private = true;
+            create_if_absent(store, name, line.as_bytes(), is_private, &mut created).await?;
         }
     }
 

@@ -31,6 +31,8 @@ pub fn problems(inspection: &Inspection, hosts: &BTreeSet<Host>, now: Timestamp)
     all.collect()
 }
 
+/// Returns a message for each problem with one inspected file: its certificates, its key or its permissions. `hosts`
+/// has the names and addresses to check a leaf certificate against.
 fn file_problems(file: &FileReport, hosts: &BTreeSet<Host>, now: Timestamp) -> Vec<String> {
     let is_unreadable = file.mode.is_none();
     let is_named_as_certificate = matches!(file.path.extension(), Some("crt" | "cer" | "cert"));

@@ -29,12 +29,13 @@ pub enum ApplyError {
 /// applying an action twice issues two certificates.
 pub fn apply(dir: &Utf8Path, action: &Action, ca: &Ca, owner: Option<Owner>) -> Result<(), ApplyError> {
     match action {
+        // An interrupted renewal has installed the new key. Rename its certificate into place.
         Action::Finish { stem } => apply_step(&pair::finish(&Paths::from_stem(dir, stem)), owner),
         Action::Issue { leaf, validity, because } => {
             let paths = Paths::from_stem(dir, &leaf.stem);
-            let kept = if leaf.keeps_key { reusable_key(&paths.key, because) } else { None };
-            let is_kept = kept.is_some();
-            let key = match kept {
+            let existing_key = if leaf.keeps_key { reusable_key(&paths.key, because) } else { None };
+            let reuses_key = existing_key.is_some();
+            let key = match existing_key {
                 Some(key) => key,
                 None => PrivateKey::generate(leaf.key_type)?,
             };
@@ -44,7 +45,7 @@ pub fn apply(dir: &Utf8Path, action: &Action, ca: &Ca, owner: Option<Owner>) -> 
             let chain = std::iter::once(certificate.der().clone()).chain(intermediates);
             let certificate: String = chain.map(|one| pem::encode("CERTIFICATE", &one).to_string()).collect();
 
-            if is_kept {
+            if reuses_key {
                 let step = Step::Write { path: paths.certificate, bytes: certificate.as_bytes(), mode: PUBLIC_MODE };
                 return apply_step(&step, owner);
             }
@@ -58,6 +59,7 @@ pub fn apply(dir: &Utf8Path, action: &Action, ca: &Ca, owner: Option<Owner>) -> 
             };
             let owner = owner.or(previous.map(|(owner, _)| owner));
 
+            // Both files are staged before either is renamed, so that a crash leaves a matching pair to recover.
             let steps = pair::steps(&paths, key.as_bytes(), mode, certificate.as_bytes());
             steps.iter().try_for_each(|step| apply_step(step, owner))
         }

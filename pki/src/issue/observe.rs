@@ -49,6 +49,11 @@ pub fn observe(dir: &Utf8Path, desired: &[Leaf], ca: &Certificate) -> BTreeMap<S
     desired.iter().map(|leaf| (leaf.stem.clone(), observe_leaf(dir, leaf, ca))).collect()
 }
 
+/// Reads and classifies the certificate and key files of `leaf`. Read-only.
+///
+/// The planner reissues a `Missing` or `Damaged` pair, and completes an `Interrupted` renewal. It leaves `Hidden` files
+/// alone: they are unreadable, or hold something else, such as a CA. `Pair` means that the key matches the certificate,
+/// which may still be expired or from another CA.
 fn observe_leaf(dir: &Utf8Path, leaf: &Leaf, ca: &Certificate) -> LeafState {
     let paths = Paths::from_stem(dir, &leaf.stem);
     if let Some(why) = irreplaceable_reason(&paths) {

@@ -126,7 +126,17 @@ fn new_validity(leaf: &Leaf, ca: &Certificate, now: Timestamp) -> Option<Validit
     ca.validity.is_valid_at(now).then_some(validity)
 }
 
-fn check_pair(leaf: &Leaf, pair: &ExistingPair, new: Option<Validity>, now: Timestamp) -> Result<Verdict, Reason> {
+/// Decides whether an existing certificate and key still satisfy `leaf`. `Ok` keeps them. `Err` is not a failure: it
+/// has the first reason to reissue them.
+///
+/// `new_validity` is what a certificate issued now would get, capped at the CA's expiry. It is `None` while the CA is
+/// not valid.
+fn check_pair(
+    leaf: &Leaf,
+    pair: &ExistingPair,
+    new_validity: Option<Validity>,
+    now: Timestamp,
+) -> Result<Verdict, Reason> {
     let certificate = &pair.certificate;
     if certificate.version != 3 {
         // Check this first: verifiers reject other versions, so the issuer cannot be determined.
@@ -156,8 +166,8 @@ fn check_pair(leaf: &Leaf, pair: &ExistingPair, new: Option<Validity>, now: Time
         return Ok(Verdict::Good { due });
     }
 
-    match new {
-        // Without this case, every run would reissue the certificate until it and the CA expire.
+    match new_validity {
+        // A renewal would not extend the lifetime, so every run would reissue the certificate until the CA expires.
         Some(new) if new.not_after <= validity.not_after => Ok(Verdict::AuthorityEnds(validity.not_after)),
         _ => Err(Reason::Due(validity.not_after)),
     }

@@ -3,6 +3,7 @@
 use addons::{Code, Error};
 use e2d_terminal::exit::{Exit, Failure};
 
+/// Converts an add-on error to a CLI failure, with the exit status and the hint for its reason code.
 pub(in crate::cli) fn failure(error: Error) -> Failure {
     let code = error.code;
     let (exit, hint) = match code {

@@ -16,6 +16,12 @@ use e2d_terminal::output::{Format, note};
 const DEFAULT_FILE: &str = "clusters.yaml";
 
 impl AddonsArgs {
+    /// Runs `control-plane addons`: selects the cluster, gathers its AWS facts (such as role ARNs), and runs the
+    /// subcommand.
+    ///
+    /// The target may be a control plane from `control-plane local up`, which needs no cluster file. The facts come
+    /// from `--facts`, else from the deployed stack if the subcommand contacts the cluster, else from `--placeholders`.
+    /// Otherwise they are empty.
     pub(in crate::cli) fn execute(mut self) -> Result<(), Failure> {
         progress::configure(self.verbose);
         let mut connection = Connection { kubeconfig: self.kubeconfig.take(), context: self.context.take() };
@@ -24,8 +30,12 @@ impl AddonsArgs {
 
         // An exported KUBECONFIG must not change how a file is rendered, and facts describe a real account.
         let may_be_local = !has_file || (is_online && self.facts.is_none());
-        let local = if may_be_local { Local::find(&connection, !has_file) } else { None };
-        let (file, mut cluster) = self.read_cluster(if has_file { None } else { local.as_ref() })?;
+        let defaults_to_local = !has_file;
+        let local = if may_be_local { Local::find(&connection, defaults_to_local) } else { None };
+
+        // A cluster file takes precedence over the configuration that the local control plane was started with.
+        let local_config = if has_file { None } else { local.as_ref() };
+        let (file, mut cluster) = self.read_cluster(local_config)?;
 
         if let Some(local) = &local {
             note(&format!(
@@ -34,6 +44,7 @@ impl AddonsArgs {
             ));
             local.adapt(&mut cluster);
             connection.kubeconfig = Some(local.state_dir.kubeconfig());
+            // Without Pods, the add-ons would never become ready.
             if let Command::Apply { no_wait, .. } = &mut self.command {
                 *no_wait = true;
             }
@@ -72,6 +83,10 @@ impl AddonsArgs {
     }
 }
 
+/// Runs one `addons` subcommand and prints its result. `list` and `render` do not contact the cluster.
+///
+/// Without `--yes`, a `prune` that would change something prints the changes and fails. `status` fails if any object is
+/// not ready.
 async fn run(command: Command, mut spec: Spec, connection: Connection) -> Result<(), Failure> {
     let catalog = addons::catalog(&spec.input.settings).map_err(failure)?;
     if let Err(problem) = spec.check_credentials() {

@@ -83,7 +83,8 @@ impl OidcProvider {
         authenticator
     }
 
-    /// Returns each invalid field with its problem.
+    /// Validates this OIDC provider, and returns each invalid field with its problem. `earlier` has the providers
+    /// listed before it, so that a conflict between two is reported once.
     fn problems(&self, earlier: &[Self], cluster: &Cluster) -> Vec<(&'static str, &'static str)> {
         let url = &self.issuer_url;
         let is_https = url.starts_with("https://") && crate::cluster::check::is_url(url);
@@ -96,9 +97,11 @@ impl OidcProvider {
             other.username_prefix() == self.username_prefix()
                 && (other.username_prefix.is_none() || self.username_prefix.is_none())
         });
+        // Likewise for groups, unless the two providers already share their users.
         let shares_default_groups = earlier.iter().any(|other| {
             other.groups_prefix() == self.groups_prefix()
-                && [other, self].iter().all(|one| one.groups_claim.is_some())
+                && other.groups_claim.is_some()
+                && self.groups_claim.is_some()
                 && other.username_prefix() != self.username_prefix()
                 && (other.groups_prefix.is_none() || self.groups_prefix.is_none())
         });

@@ -43,14 +43,19 @@ pub(super) async fn run(client: &Client, reserved: &Reserved, ec2: Option<&e2d_e
 }
 
 impl Approver<'_> {
+    /// Reviews the pending kubelet CSRs against the Nodes and their EC2 instances, and approves or denies each.
+    ///
+    /// A CSR that cannot be decided yet, or whose update fails, stays pending and is retried with backoff. Only a
+    /// failure to list CSRs or Nodes is an error.
     async fn reconcile(&mut self) -> Result<()> {
         let api = Api::<Csr>::all(self.client.clone());
         let listed = api.list(&ListParams::default()).await;
         let mut csrs = listed.context(Code::ApiRequestFailed.error("cannot list CSRs"))?.items;
         csrs.retain(|csr| is_pending(csr) && approval::is_in_scope(&csr.spec));
 
-        let names: BTreeSet<String> = csrs.iter().map(ResourceExt::name_any).collect();
-        self.deferred.retain(|name, _| names.contains(name));
+        // Forget the backoff of CSRs that have been decided or deleted.
+        let pending_names: BTreeSet<String> = csrs.iter().map(ResourceExt::name_any).collect();
+        self.deferred.retain(|name, _| pending_names.contains(name));
 
         let is_due =
             |csr: &Csr| self.deferred.get(&csr.name_any()).is_none_or(|entry| entry.retry_at <= Instant::now());
@@ -67,7 +72,7 @@ impl Approver<'_> {
             let name = csr.name_any();
             let outcome = match approval::review(&csr.spec, &world) {
                 Ok(()) => decide(&api, csr, None).await,
-                Err(Refusal::Deny(reason)) => decide(&api, csr, Some(reason)).await,
+                Err(Refusal::Deny(denial)) => decide(&api, csr, Some(denial)).await,
                 Err(Refusal::Wait(reason)) => Err(reason),
             };
             if let Err(reason) = outcome {

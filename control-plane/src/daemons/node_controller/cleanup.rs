@@ -34,7 +34,11 @@ pub(super) fn query(nodes: &[Node], history: &History) -> Vec<String> {
     nodes.iter().filter_map(id).collect()
 }
 
-/// Plans from the answer to [`query`]. Returns `None` unless that also shows this controller's instance as running.
+/// Decides which Nodes to delete, given the instances that EC2 `listed`, and returns them with the updated history.
+///
+/// A Node is deleted if it is not ready and its instance is either terminated, or was once listed in this account and
+/// region and has been missing for [`ABSENT_FOR`]. Returns `None` if the listing cannot be trusted, because it does not
+/// show this controller's instance, `own_id`, as running in a known account and region.
 pub(super) fn plan<'a>(
     nodes: &'a [Node],
     listed: &[Instance],
@@ -43,10 +47,11 @@ pub(super) fn plan<'a>(
     now: Instant,
 ) -> Option<Plan<'a>> {
     let find = |id: &str| listed.iter().find(|instance| instance.id == id);
-    let own = find(own_id).filter(|own| own.state == InstanceState::Running)?;
-    let launch = own.launch.as_ref()?;
+    let this_instance = find(own_id).filter(|instance| instance.state == InstanceState::Running)?;
+    let launch = this_instance.launch.as_ref()?;
     let here = format!("{}/{}", launch.account, launch.region);
 
+    // The history is rebuilt, so an absence timer that is not carried over below starts again.
     let mut plan = Plan::default();
     for node in nodes {
         let Some(id) = &node.instance else { continue };

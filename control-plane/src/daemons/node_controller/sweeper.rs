@@ -27,30 +27,37 @@ pub(super) async fn run(client: &Client, ec2: &e2d_ec2::Client, own_id: &str) {
     }
 }
 
+/// Deletes the Nodes whose EC2 instances are terminated, or have been missing for long enough.
+///
+/// `absent_since` has the time at which each instance ID went missing. Returns its value for the next sweep; an empty
+/// map restarts all timers. The account and region in which each instance was seen are saved in a `ConfigMap`, because
+/// absence proves nothing anywhere else.
 async fn sweep(
     client: &Client,
     ec2: &e2d_ec2::Client,
     own_id: &str,
     absent_since: BTreeMap<String, Instant>,
 ) -> Result<BTreeMap<String, Instant>> {
-    let maps = Api::<ConfigMap>::namespaced(client.clone(), "kube-system");
+    let config_maps = Api::<ConfigMap>::namespaced(client.clone(), "kube-system");
     let map_error = || Code::ApiRequestFailed.error(format!("cannot access ConfigMap kube-system/{CONFIG_MAP}"));
-    let mut map = maps.get_opt(CONFIG_MAP).await.with_context(map_error)?.unwrap_or_default();
-    let mut history = History { locations: map.data.take().unwrap_or_default(), absent_since };
+    let mut config_map = config_maps.get_opt(CONFIG_MAP).await.with_context(map_error)?.unwrap_or_default();
+    let mut history = History { locations: config_map.data.take().unwrap_or_default(), absent_since };
 
     let nodes = node::list(client).await?;
+    // The instances whose Nodes are not ready, or whose account and region are not recorded yet.
     let mut ids = cleanup::query(&nodes, &history);
     if ids.is_empty() {
         return Ok(BTreeMap::new());
     }
 
+    // Finding this controller's instance proves that the lookup reached the right account and region.
     ids.push(own_id.into());
     let lookup = ec2.lookup(&ids).await.map_err(|error| Code::NodeInstanceLookupFailed.error(error.to_string()))?;
     if let Some(error) = lookup.unresolved.get(own_id) {
         return Err(Code::NodeInstanceLookupFailed.error(error.to_string()).into());
     }
 
-    // During a zone outage, only the state `terminated` is evidence.
+    // If some lookups failed, as in a zone outage, absence proves nothing. Only the state `terminated` counts.
     let is_partial = !lookup.unresolved.is_empty();
     if is_partial {
         history.absent_since.clear();
@@ -65,11 +72,11 @@ async fn sweep(
     }
 
     if plan.history.locations != history.locations {
-        map.metadata.name = Some(CONFIG_MAP.into());
-        map.data = Some(plan.history.locations);
-        let written = match map.metadata.resource_version {
-            Some(_) => maps.replace(CONFIG_MAP, &PostParams::default(), &map).await,
-            None => maps.create(&PostParams::default(), &map).await,
+        config_map.metadata.name = Some(CONFIG_MAP.into());
+        config_map.data = Some(plan.history.locations);
+        let written = match config_map.metadata.resource_version {
+            Some(_) => config_maps.replace(CONFIG_MAP, &PostParams::default(), &config_map).await,
+            None => config_maps.create(&PostParams::default(), &config_map).await,
         };
         written.with_context(map_error)?;
     }

@@ -20,12 +20,22 @@ const NAME: &str = "route-failover";
 const LABEL: &str = "app.kubernetes.io/name";
 const KUBE_PROXY: Ready = Ready::Http { port: 10256, path: "/healthz" };
 
-pub(super) async fn run(kubeconfig: &Utf8Path, own: usize, controllers: usize, liveness: watch::Sender<Liveness>) {
+/// Sends this controller's heartbeat for route failover, and observes those of the others. Runs until cancelled.
+///
+/// Each round renews this controller's Lease if the local kube-proxy is healthy, and publishes the resource versions of
+/// all controllers' Leases to `liveness`. A round that fails or times out only logs a warning.
+pub(super) async fn run(
+    kubeconfig: &Utf8Path,
+    own_index: usize,
+    controller_count: usize,
+    liveness: watch::Sender<Liveness>,
+) {
     let mut connection = None;
     let mut progress = Progress::start();
 
     loop {
         let at = Instant::now();
+        // The probe uses plain HTTP, so it needs no CA file.
         let is_healthy = probe::is_ready(&KUBE_PROXY, Utf8Path::new("")).await;
 
         let exchange = async {
@@ -35,9 +45,9 @@ pub(super) async fn run(kubeconfig: &Utf8Path, own: usize, controllers: usize, l
                 None => Api::namespaced(kube_client::connect(kubeconfig).await?, "kube-system"),
             };
             if is_healthy {
-                renew(&leases, own).await?;
+                renew(&leases, own_index).await?;
             }
-            let versions = versions(&leases, controllers).await?;
+            let versions = versions(&leases, controller_count).await?;
             connection = Some(leases);
             anyhow::Ok(versions)
         };

@@ -35,7 +35,11 @@ pub(super) async fn change(
     Ok(())
 }
 
-/// Performs a change to files, the hostname or units, without the restart lock. Ignores controller-only changes.
+/// Applies a change to files, the hostname or systemd units, on a controller or a worker. For a service, also waits
+/// until it is ready.
+///
+/// Does not take the lock that serializes restarts across controllers. Ignores certificate and API changes, which only
+/// controllers have.
 pub(crate) async fn host_change(root: &Utf8Path, owners: &dyn Owners, change: &Change) -> Result<(), Cause> {
     match change {
         Change::WriteFile(file, _) => {
@@ -49,6 +53,7 @@ pub(crate) async fn host_change(root: &Utf8Path, owners: &dyn Owners, change: &C
         Change::EnableUnit(name) => systemctl("enable", name).await?,
         Change::StartTimer(name) | Change::StartUnit(name) => systemctl("start", name).await?,
         Change::Service { service, action, restarts } => {
+            // After a restart, the old process may still answer probes, and must not count as ready.
             let old_pid = match *action {
                 ServiceAction::Start => {
                     systemctl("start", service.name).await?;

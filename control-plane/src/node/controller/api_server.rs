@@ -21,16 +21,19 @@ const ISSUER: &str = "https://kubernetes.default.svc.cluster.local";
 const ETCD: &str = "https://127.0.0.1:2379";
 
 impl Controller {
+    /// Describes the kube-apiserver service: its arguments, its readiness probe, and the files whose change requires a
+    /// restart. Includes the cluster file's extra flags and files. Writes nothing.
     pub(super) fn api_server(&self) -> Service {
         let extras = self.cluster.components.api_server();
-        let public = |name: &str, text| File::public(format!("{CONFIG_DIR}/{name}"), text);
+        let public_file = |name: &str, text| File::public(format!("{CONFIG_DIR}/{name}"), text);
 
         let mut configuration = self.ca_files(&ClusterCa::ALL);
         configuration.extend([
-            public(ADMISSION, self.admission()),
-            public(AUDIT_POLICY, audit_policy(&self.cluster.audit_rules)),
-            // The API server reloads this file, but silently keeps the old settings if it is invalid. A restart fails.
-            public(AUTHENTICATION, authentication(&self.cluster.oidc_providers)),
+            public_file(ADMISSION, self.admission()),
+            public_file(AUDIT_POLICY, audit_policy(&self.cluster.audit_rules)),
+            // The API server reloads this file, but silently keeps the old settings if it is invalid. Listing it here
+            // forces a restart, which exposes the error.
+            public_file(AUTHENTICATION, authentication(&self.cluster.oidc_providers)),
             self.service_account_public_key(),
         ]);
         configuration.extend(self.webhook());
@@ -54,8 +57,9 @@ impl Controller {
         }
     }
 
+    /// Returns the flags of kube-apiserver, before the cluster file's custom flags are merged in.
     fn api_server_flags(&self) -> Flags {
-        let pair = |flags: Flags, [certificate, key]: [&str; 2], stem: &str| {
+        let with_key_pair = |flags: Flags, [certificate, key]: [&str; 2], stem: &str| {
             flags.set(certificate, self.path(&format!("{stem}.crt"))).set(key, self.path(&format!("{stem}.key")))
         };
         let log = self.root.join("var/log/kubernetes/apiserver.audit.log");
@@ -82,14 +86,15 @@ impl Controller {
             .set("etcd-servers", ETCD)
             .set("etcd-cafile", self.ca_path(ClusterCa::Etcd));
 
-        let flags = pair(flags, ["etcd-certfile", "etcd-keyfile"], "pki/etcd-apiserver")
+        let flags = with_key_pair(flags, ["etcd-certfile", "etcd-keyfile"], "pki/etcd-apiserver")
             .set("goaway-chance", "0.001")
             .set("kubelet-certificate-authority", self.ca_path(ClusterCa::Kubernetes))
             .set("kubelet-preferred-address-types", "InternalIP,InternalDNS,Hostname,ExternalIP");
-        let flags = pair(flags, ["kubelet-client-certificate", "kubelet-client-key"], "pki/apiserver-kubelet-client")
-            .set("profiling", false);
+        let flags =
+            with_key_pair(flags, ["kubelet-client-certificate", "kubelet-client-key"], "pki/apiserver-kubelet-client")
+                .set("profiling", false);
 
-        let flags = pair(flags, ["proxy-client-cert-file", "proxy-client-key-file"], "pki/proxy")
+        let flags = with_key_pair(flags, ["proxy-client-cert-file", "proxy-client-key-file"], "pki/proxy")
             .set("requestheader-allowed-names", AGGREGATOR_NAME)
             .set("requestheader-client-ca-file", self.ca_path(ClusterCa::Aggregation))
             .set("requestheader-extra-headers-prefix", "X-Remote-Extra-")
@@ -105,7 +110,7 @@ impl Controller {
             // Otherwise the shutdown waits a minute for watches, which never end on their own.
             .set("shutdown-watch-termination-grace-period", "5s");
 
-        let flags = pair(flags, ["tls-cert-file", "tls-private-key-file"], "pki/apiserver")
+        let flags = with_key_pair(flags, ["tls-cert-file", "tls-private-key-file"], "pki/apiserver")
             .set("tls-cipher-suites", CIPHER_SUITES.join(","))
             .set("tls-min-version", "VersionTLS12");
 

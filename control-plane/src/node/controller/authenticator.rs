@@ -15,6 +15,7 @@ const PORT: u16 = 21362;
 const HEALTH_PORT: u16 = 21363;
 
 impl Controller {
+    /// Describes the aws-iam-authenticator service, which the API server calls on loopback to verify IAM tokens.
     /// Returns `None` if IAM authentication is disabled.
     pub(super) fn authenticator(&self) -> Option<Service> {
         let flags = Flags::default()

@@ -58,7 +58,7 @@ pub(crate) fn socket(root: &Utf8Path) -> Utf8PathBuf {
     root.join("run/containerd/containerd.sock")
 }
 
-/// Uses configuration version 2, which both containerd 1.x and 2.x read.
+/// Renders containerd's `config.toml`, in configuration version 2, which both containerd 1.x and 2.x read.
 fn config(cluster: &Cluster, root: &Utf8Path) -> String {
     let data = root.join("var/lib/containerd");
     let state = root.join("run/containerd");

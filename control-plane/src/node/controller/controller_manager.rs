@@ -15,6 +15,8 @@ pub(crate) const KEYS: [&str; 2] = ["controller-manager/ca.key", "controller-man
 const ISSUER: &str = "controller-manager/ca.crt";
 
 impl Controller {
+    /// Describes the kube-controller-manager service: its arguments, its readiness probe, and the files whose change
+    /// requires a restart. Includes the cluster file's extra flags and files. Writes nothing.
     pub(super) fn controller_manager(&self) -> Service {
         let ca = self.ca_path(ClusterCa::Kubernetes);
         let [ca_key, service_account] = KEYS;

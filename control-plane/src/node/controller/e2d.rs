@@ -10,6 +10,7 @@ use std::collections::BTreeMap;
 const METRICS_PORT: u16 = 7982;
 
 impl Controller {
+    /// Describes the e2d service, which runs this controller's etcd member and is configured through its environment.
     pub(crate) fn e2d(&self) -> Service {
         let addresses: Vec<String> = self.controllers.iter().map(ToString::to_string).collect();
         let file = |relative: &str| self.path(relative).into_string();

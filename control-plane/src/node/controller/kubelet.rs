@@ -143,6 +143,8 @@ impl Kubelet<'_> {
             .set("image-credential-provider-bin-dir", "/usr/bin")
     }
 
+    /// Renders the `KubeletConfiguration` YAML of a controller or a worker. The cluster file's settings are merged
+    /// last, so they override these defaults.
     fn config(&self) -> String {
         let driver = match self.cluster.cgroup_driver {
             CgroupDriver::Systemd => "systemd",

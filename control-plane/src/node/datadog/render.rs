@@ -45,35 +45,41 @@ pub(super) struct Configuration {
     pub(super) digest: String,
 }
 
+/// Renders the Datadog agent's files, and a digest of their contents. Writes nothing.
+///
+/// The agent authenticates to the kubelet and the API server with the client certificate, or else with the token.
 pub(super) fn configuration(spec: &Spec, credentials: &Credentials) -> Configuration {
     let mut files = vec![private(CA, credentials.ca.clone())];
     let mut settings = settings(spec, credentials);
 
-    let mut user = json!({});
+    let mut kubeconfig_user = json!({});
     if let Some((certificate, key)) = &credentials.certificate {
         files.extend([private(CERTIFICATE, certificate.clone()), private(KEY, key.clone())]);
         settings["kubelet_client_crt"] = CERTIFICATE.into();
         settings["kubelet_client_key"] = KEY.into();
-        user = json!({"client-certificate": CERTIFICATE, "client-key": KEY});
+        kubeconfig_user = json!({"client-certificate": CERTIFICATE, "client-key": KEY});
     } else if let Some(token) = &credentials.token {
         files.push(private(TOKEN, token.clone()));
         settings["kubelet_auth_token_path"] = TOKEN.into();
-        user = json!({"tokenFile": TOKEN});
+        kubeconfig_user = json!({"tokenFile": TOKEN});
     }
 
-    files.extend([document(KUBECONFIG, &kubeconfig(spec, &user)), document(MAIN, &settings)]);
+    files.extend([document(KUBECONFIG, &kubeconfig(spec, &kubeconfig_user)), document(MAIN, &settings)]);
     files.extend(checks(spec).iter().map(|(name, check)| check_file(name, check)));
 
+    // The systemd drop-in puts the digest in the agent's environment, which shows whether a running agent was started
+    // with these files.
     let unit = drop_in(spec);
-    let mut context = Context::new(&SHA256);
+    let mut hasher = Context::new(&SHA256);
     for text in files.iter().map(|file| &*file.text).chain([&unit]) {
-        context.update(text.as_bytes());
+        hasher.update(text.as_bytes());
     }
-    let digest = format!("CONFIGURATION_DIGEST={}", hex::encode(context.finish()));
+    let digest = format!("CONFIGURATION_DIGEST={}", hex::encode(hasher.finish()));
     files.push(File::public(DROP_IN.trim_start_matches('/'), format!("{unit}Environment={digest}\n")));
     Configuration { files, digest }
 }
 
+/// Returns the Datadog agent's main configuration, without the kubelet credentials, which the caller adds.
 fn settings(spec: &Spec, credentials: &Credentials) -> Value {
     let aliases: Vec<_> = spec.machine.instance.iter().map(|instance| &instance.id).collect();
     let mut settings = json!({
@@ -117,6 +123,8 @@ fn hostname(Spec { machine, cluster, .. }: &Spec) -> String {
     if machine.instance.is_some() { machine.node.clone() } else { format!("{}-{cluster}", machine.node) }
 }
 
+/// Returns the name and configuration of each Datadog check: the kubelet on every node, e2d, etcd and the Kubernetes
+/// components on controllers, and the audit log if it is forwarded.
 fn checks(spec: &Spec) -> Vec<(&'static str, Value)> {
     let check = |instance: Value| json!({"init_config": {}, "instances": [instance]});
     let mut checks = vec![("kubelet", check(json!({"min_collection_interval": 20})))];

@@ -58,6 +58,7 @@ fn advise(error: &Error, text: &str) -> Option<String> {
     })
 }
 
+/// Rewords a YAML parser error for the author of the file, without the position or a snippet of the source.
 fn describe(error: &Error) -> String {
     match error.without_snippet() {
         Error::AliasError { error, .. } => describe(error),

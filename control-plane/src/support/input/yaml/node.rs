@@ -23,14 +23,15 @@ enum Content {
 }
 
 impl Node {
-    /// Parses one document. An empty one is null.
+    /// Parses one YAML document into a tree with line numbers. Resolves aliases, and leaves scalars as text. An empty
+    /// document is null.
     pub(crate) fn parse(text: &str) -> Result<Self, String> {
         // This reports syntax errors and repeated keys, and bounds the depth and the expansion of aliases.
         super::parse::<IgnoredAny>(text)?;
 
         let mut anchors = BTreeMap::new();
         // The line, anchor and children of each unfinished collection.
-        let mut open: Vec<(usize, usize, Vec<Self>)> = Vec::new();
+        let mut open_collections: Vec<(usize, usize, Vec<Self>)> = Vec::new();
         for event in Parser::new_from_str(text) {
             let (event, span) = event.map_err(|error| error.to_string())?;
             let line = span.start.line();
@@ -47,27 +48,29 @@ impl Node {
                     (0, node.ok_or_else(|| format!("line {line}: an anchor contains an alias of itself"))?)
                 }
                 Event::SequenceStart(_, anchor, _) | Event::MappingStart(_, anchor, _) => {
-                    open.push((line, anchor, Vec::new()));
+                    open_collections.push((line, anchor, Vec::new()));
                     continue;
                 }
                 Event::SequenceEnd => {
-                    let (line, anchor, items) = open.pop().unwrap_or_default();
+                    let (line, anchor, items) = open_collections.pop().unwrap_or_default();
                     (anchor, Self::new(line, Content::List(items)))
                 }
                 Event::MappingEnd => {
-                    let (line, anchor, items) = open.pop().unwrap_or_default();
+                    let (line, anchor, items) = open_collections.pop().unwrap_or_default();
+                    // A mapping's children alternate between keys and values.
                     let pairs = items.chunks_exact(2).map(|pair| (pair[0].clone(), pair[1].clone()));
                     (anchor, Self::new(line, Content::Mapping(pairs.collect())))
                 }
                 _ => continue,
             };
 
-            // The parser numbers anchors from 1.
+            // Save the node for later aliases. The ID 0 means that it has no anchor.
             if anchor > 0 {
                 anchors.insert(anchor, node.clone());
             }
 
-            match open.last_mut() {
+            // A finished node belongs to the innermost open collection. If there is none, it is the root.
+            match open_collections.last_mut() {
                 Some((_, _, items)) => items.push(node),
                 None => return Ok(node),
             }
@@ -101,18 +104,25 @@ impl Node {
         }
     }
 
+    /// Converts a YAML mapping to a JSON object, and expands `<<` merge keys as kubectl and helm do.
+    ///
+    /// Adds a warning where the result may surprise: a merge changes a key written before it, or an unquoted key is
+    /// read as something else, such as `yes` as `true`.
     fn to_map(&self, warnings: &mut Vec<String>) -> Result<Map<String, Value>, String> {
+        // The value of a `<<` key is passed here unchecked.
         let Content::Mapping(entries) = &*self.content else { return Err(self.at(INVALID_MERGE)) };
 
         let mut map = Map::new();
         for (key, value) in entries {
             if key.is_merge_key() {
                 let mut merged = Map::new();
+                // In reverse, so that the first source wins.
                 for source in value.merge_sources().into_iter().rev() {
                     merged.extend(source.to_map(warnings)?);
                 }
 
-                let overridden = merged.keys().filter(|name| map.get(*name).is_some_and(|own| *own != merged[*name]));
+                let overridden =
+                    merged.keys().filter(|name| map.get(*name).is_some_and(|earlier| *earlier != merged[*name]));
                 for name in overridden {
                     let problem =
                         format!("`<<` overrides the earlier key `{name}`, as in kubectl and helm; put `<<` first");
