@@ -181,8 +181,10 @@ pub enum RequestKind {
 /// have been deleted.
 const MAX_READ_AGE: Duration = Duration::from_secs(5);
 
-/// Plans the lineage write that makes all nodes execute a request. `lost` are the members that the operator `by`
-/// declares permanently lost.
+/// Validates an operator's pause, resume, recovery or restore, and returns the conditional write that adds it to the
+/// lineage object. All nodes execute the request once they read it there.
+///
+/// `lost` are the members that the operator `by` declares permanently lost.
 pub fn request_epoch_end(
     world: &World,
     kind: RequestKind,
@@ -195,6 +197,7 @@ pub fn request_epoch_end(
     let (stored, version) = current_lineage(world, kind)?;
     check_lineage_is_current(world, stored)?;
 
+    // Members that an earlier request declared lost stay lost.
     let lost = all_declared_lost(stored, lost)?;
     let has_quorum = world.serves() || world.peer_states().any(|(_, peer_state)| peer_state.serves());
     let next = step_after_pause(world, stored, kind, has_quorum)?;
@@ -204,6 +207,8 @@ pub fn request_epoch_end(
     }
 
     // If this node is in an isolated copy of the cluster's network, the request would stop or change the real cluster.
+    // While members may be serving, those that seem replaced get time to answer through the backup store. In the other
+    // states, only a sign of life that has already arrived refuses the request.
     if matches!(stored.state, LineageState::Live | LineageState::Pausing) {
         challenge::confirm(world, stored, &lost).map_err(RequestRefusedError::Unsafe)?;
     } else if let Some(reason) = challenge::refutation(world, stored, &lost) {
@@ -276,37 +281,50 @@ fn step_after_pause(
     }
 }
 
-/// Checks, for a cluster without quorum, that each unreachable member is proved or declared lost. `version` is `None`
-/// if the store has no lineage object.
+/// Refuses an operator's request, such as a recovery or restore, while an unreachable member may still be running or
+/// have newer data. Called only when the cluster has no quorum.
+///
+/// Every member in `lineage` must be reachable with its data, be proved gone, or be in `declared_lost` (`--lost`).
+/// `stored_version` is `None` if the backup store has no lineage object, in which case `--lost` is not accepted. The
+/// error lists the members that are unaccounted for.
 fn check_unreachable_members(
     world: &World,
-    stored: &Lineage,
-    version: Option<&Version>,
-    lost: &[MemberId],
+    lineage: &Lineage,
+    stored_version: Option<&Version>,
+    declared_lost: &[MemberId],
 ) -> Result<(), RequestRefusedError> {
-    // A node that reaches no member of a pausing epoch may be in a copy of its network.
-    let is_isolated = stored.state == LineageState::Pausing
-        && !stored.members.iter().any(|member| loss::survives(world, stored, member));
-    if stored.state != LineageState::Live && !is_isolated {
+    let needs_check = match lineage.state {
+        LineageState::Live => true,
+        // An earlier request is already stopping the members. Check again only if this node reaches none of them,
+        // because it may then be in an isolated copy of the cluster's network.
+        LineageState::Pausing => !lineage.members.iter().any(|member| loss::survives(world, lineage, member)),
+        // The epoch serves no clients in these states.
+        LineageState::Forming | LineageState::Paused => false,
+    };
+    if !needs_check {
         return Ok(());
     }
 
-    // A member declared lost stops as soon as it reads the lineage object.
-    let can_fence = version.is_some();
-    let mut missing = Vec::new();
-    for member in &stored.members {
-        let will_be_fenced = can_fence && lost.contains(&member.member);
-        if !will_be_fenced && loss::is_unconfirmed(world, stored, member) {
-            missing.push(format!("{} at {}", member.member, member.peer_url));
+    // A member that is wrongly declared lost stops when it reads the request in the lineage object. If this store has
+    // no such object, the member may be using another store, and would never stop.
+    let can_fence = stored_version.is_some();
+    let mut unaccounted = Vec::new();
+    for member in &lineage.members {
+        let will_be_fenced = can_fence && declared_lost.contains(&member.member);
+        let is_unreachable_without_proof = loss::is_unconfirmed(world, lineage, member);
+        if is_unreachable_without_proof && !will_be_fenced {
+            unaccounted.push(format!("{} at {}", member.member, member.peer_url));
         }
     }
 
-    if missing.is_empty() {
+    if unaccounted.is_empty() {
         Ok(())
     } else if can_fence {
-        Err(RequestRefusedError::Missing(missing))
+        // The operator can repeat the request with `--lost` for these members.
+        Err(RequestRefusedError::Missing(unaccounted))
     } else {
-        Err(RequestRefusedError::Unreached(missing))
+        // Only proof will do: the operator must start an empty node at each member's address.
+        Err(RequestRefusedError::Unreached(unaccounted))
     }
 }
 
@@ -338,13 +356,16 @@ fn current_lineage(world: &World, kind: RequestKind) -> Result<(&Lineage, Option
     }
 }
 
-/// Returns the local copy of a lineage object that is missing or outdated in the store. While the cluster is paused or
-/// has no quorum, only an operator request rewrites it.
+/// Returns this node's saved copy of the lineage object, if a resume or recovery should write it back because the
+/// object in the backup store was deleted or rolled back.
+///
+/// The leader normally repairs the object, but a cluster that is paused or has no quorum has no leader. `None` means
+/// that the request must use whatever the store has.
 fn lineage_to_rewrite(world: &World, kind: RequestKind) -> Option<&Lineage> {
-    let known = world.lineage()?;
+    let saved = world.lineage()?;
     let request_may_rewrite = match kind {
-        RequestKind::Resume => matches!(known.state, LineageState::Pausing | LineageState::Paused),
-        RequestKind::Recover => known.state == LineageState::Live,
+        RequestKind::Resume => matches!(saved.state, LineageState::Pausing | LineageState::Paused),
+        RequestKind::Recover => saved.state == LineageState::Live,
         RequestKind::Pause | RequestKind::Restore { .. } => false,
     };
     if !request_may_rewrite {
@@ -353,19 +374,22 @@ fn lineage_to_rewrite(world: &World, kind: RequestKind) -> Option<&Lineage> {
 
     // If the read is merely stale, the conditional write fails.
     let view = world.store_view()?;
-    let is_lost = match &view.lineage {
-        Some((stored, _)) => known.is_newer_than(stored),
-        None => view.foreign_snapshot(known.lineage).is_none(),
+    let needs_rewrite = match &view.lineage {
+        Some((stored, _)) => saved.is_newer_than(stored),
+        // Never take over a store that has another cluster's snapshots.
+        None => view.foreign_snapshot(saved.lineage).is_none(),
     };
-    if !is_lost || has_cluster_continued(view, known) {
+
+    // Later snapshots would show that the saved copy is itself outdated.
+    if !needs_rewrite || has_cluster_continued(view, saved) {
         return None;
     }
 
     // A pause that this node missed may have saved newer data.
-    if kind == RequestKind::Recover && has_newer_final_snapshot(world, view, known) {
+    if kind == RequestKind::Recover && has_newer_final_snapshot(world, view, saved) {
         return None;
     }
-    Some(known)
+    Some(saved)
 }
 
 /// Returns whether a snapshot past the pinned revision, or of a later epoch, shows that the cluster continued without
@@ -394,6 +418,8 @@ fn has_newer_final_snapshot(world: &World, view: &StoreView, known: &Lineage) ->
 }
 
 /// Returns the restore point for a requested snapshot, provided that it is in the store and the cluster can restore it.
+///
+/// `revision` is how far to replay deltas on top of the snapshot; `None` replays all of them.
 fn restore_source(
     world: &World,
     stored: &Lineage,
@@ -401,19 +427,20 @@ fn restore_source(
     revision: Option<Revision>,
 ) -> Result<Source, RequestRefusedError> {
     let view = world.store_view().ok_or(RequestRefusedError::NoArchive(snapshot))?;
-    let found = view.archives.iter().find(|listed| listed.lineage == stored.lineage && listed.id == snapshot);
-    let found = found.ok_or(RequestRefusedError::NoArchive(snapshot))?;
+    let info = view.archives.iter().find(|listed| listed.lineage == stored.lineage && listed.id == snapshot);
+    let info = info.ok_or(RequestRefusedError::NoArchive(snapshot))?;
 
     // Without this check, the cluster would stop for a restore that cannot run. The caller handles the other auth veto,
     // which an operator can override.
-    if let Some(veto @ AuthVeto::NoCredentials) = view.auth.veto(snapshot, found.epoch) {
+    if let Some(veto @ AuthVeto::NoCredentials) = view.auth.veto(snapshot, info.epoch) {
         return Err(RequestRefusedError::Unsafe(Reason::SnapshotAuth(snapshot, veto)));
     }
 
+    // etcd cannot restore a snapshot from a newer minor version. A cluster that still serves can be upgraded first.
     let cluster_release = stored.etcd.as_ref().map(|target| target.for_restore().version);
     if world.serves()
         && let Some(running) = cluster_release
-        && let Some(minor) = found.etcd_minor
+        && let Some(minor) = info.etcd_minor
         && minor > running.minor
     {
         let message = format!(
@@ -425,9 +452,11 @@ fn restore_source(
     }
 
     // The caller has checked that deltas reach an explicit revision.
-    let revision = revision.unwrap_or(found.reaches).max(found.revision);
-    let bump = restore_point::bump(world, stored, found.epoch, revision);
-    Ok(Source { archive: snapshot, epoch: found.epoch, revision, bump })
+    let revision = revision.unwrap_or(info.reaches).max(info.revision);
+
+    // The restore raises etcd's revision by this much, so that clients never see it decrease (S9).
+    let bump = restore_point::bump(world, stored, info.epoch, revision);
+    Ok(Source { archive: snapshot, epoch: info.epoch, revision, bump })
 }
 
 /// Chooses the voter to transfer leadership to: the reachable one with the highest raft index.

@@ -148,6 +148,9 @@ impl Plan {
 }
 
 /// Plans the next action of each track, and the node state to gossip.
+///
+/// A track is an ordered list of decisions, of which the first that acts or waits wins and adds a line to the report.
+/// The local node's track always runs. The membership, backup and drill tracks run only if it was idle.
 #[must_use]
 pub fn plan(world: &World) -> Plan {
     let mut lines = Vec::new();
@@ -157,8 +160,8 @@ pub fn plan(world: &World) -> Plan {
     let is_open_member = world.state.phase == Phase::Member && world.runs() == Some(Gate::Open);
     let acts_on_cluster = is_open_member && lines.is_empty();
 
-    // A busy node saves its peers' progress every few seconds. Restarting the delta writer each time would cost a
-    // LIST request and a new data key.
+    // Deltas continue if the only local work is saving the cluster state to disk, which a busy node does every few
+    // seconds. Restarting the delta writer each time would cost a LIST request and a new data key.
     let saves_progress = matches!(lines[..], [Line { decision: "restart", verdict: Verdict::Act(Action::Recall(_)) }]);
     let may_write_deltas = acts_on_cluster || (is_open_member && saves_progress);
 

@@ -250,11 +250,12 @@ impl Action {
         }
     }
 
-    /// Returns whether a hold blocks this action. A hold blocks cluster changes and discarding data, but not running a
-    /// member on its own data.
+    /// Returns whether this action must wait during a *hold*, with which an operator suspends e2d's automatic changes.
+    /// A hold blocks cluster changes and discarding data, but not running a member on its own data.
     #[must_use]
     pub fn is_blocked_by_hold(&self) -> bool {
         match self {
+            // Only the write that starts a new epoch, for a bootstrap or restore, is blocked.
             Self::WriteLineage { lineage, .. } => lineage.state == LineageState::Forming,
             Self::Restore { .. }
             | Self::Quarantine(_)
@@ -270,7 +271,9 @@ impl Action {
             | Self::Prune
             | Self::Upgrade(_)
             | Self::Stop { why: StopReason::Differs | StopReason::Hung | StopReason::Upgrade(_) } => true,
+            // A write of the local state file is judged by the phase that it records.
             Self::Remember(state) => match state.phase {
+                // Retiring the node ID leads to a quarantine of its data.
                 Phase::Abandoned => true,
                 // Without a backup store, saving a bootstrap vote or committing to be an initial member is what
                 // bootstraps the cluster, so a hold blocks both.

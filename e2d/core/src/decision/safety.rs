@@ -176,30 +176,33 @@ pub fn prove_dead(world: &World, members: &[Member], dead: &Member) -> Result<Ev
 pub fn prove_declared_lost(
     world: &World,
     members: &[Member],
-    gone: &Member,
+    target: &Member,
     by: &str,
 ) -> Result<Evidence<Removable>, Reason> {
-    let is_local = world.state.place.is_some_and(|membership| membership.member == gone.id);
-    let alive_in_raft = is_present(world, gone);
-    let peer = node_of(world, gone).and_then(|node| world.peers.get(&node));
+    let is_local = world.state.place.is_some_and(|membership| membership.member == target.id);
+    let alive_in_raft = is_present(world, target);
+    let peer = node_of(world, target).and_then(|node| world.peers.get(&node));
     let alive_in_gossip = peer.is_some_and(|peer| peer.alive);
     if is_local || (alive_in_raft && alive_in_gossip) {
-        return Err(Reason::Alive(gone.id));
+        return Err(Reason::Alive(target.id));
     }
 
     // A member that still takes part in raft is removed only while all others do too.
-    let is_other_absent = |member: &&Member| member.id != gone.id && !is_present(world, member);
+    let is_other_absent = |member: &&Member| member.id != target.id && !is_present(world, member);
     if alive_in_raft && let Some(other) = members.iter().find(is_other_absent) {
         return Err(Reason::AnotherUnhealthy(other.id));
     }
-    may_change(world, members, gone.id, |member| member.id != gone.id)?;
+    may_change(world, members, target.id, |member| member.id != target.id)?;
 
-    let etcd = match world.etcd.heard.get(&gone.id) {
+    let raft_status = match world.etcd.heard.get(&target.id) {
         Some(&at) => format!("last raft traffic {} s ago", world.now.since(at).as_secs()),
         None => "no raft traffic seen".to_owned(),
     };
-    let gossip = if alive_in_gossip { "reachable by gossip" } else { "unreachable by gossip" };
-    Ok(Evidence { subject: Removable { member: gone.id }, because: format!("requested by {by}; {etcd}, {gossip}") })
+    let gossip_status = if alive_in_gossip { "reachable by gossip" } else { "unreachable by gossip" };
+    Ok(Evidence {
+        subject: Removable { member: target.id },
+        because: format!("requested by {by}; {raft_status}, {gossip_status}"),
+    })
 }
 
 /// Proves that a member whose keyspace hash differs from the majority's may be removed for a resync. The remaining
@@ -262,8 +265,13 @@ fn stored_member(world: &World, member: MemberId) -> Option<&StoredMember> {
 }
 
 /// Proves that a member has timed out in raft, and that its node has timed out in gossip or reports an empty disk.
+///
+/// Runs on the leader before it removes `member`. Both failure detectors must agree, so that a fault in one cannot
+/// remove a healthy member (S12). `Ok` describes the evidence, and `Err` says what is still missing.
 fn prove_unreachable(world: &World, members: &[Member], member: &Member) -> Result<String, Reason> {
     let not_proved = |missing: String| Reason::DeathNotProved { member: member.id, missing };
+
+    // Raft traffic is read from etcd's metrics. Silence proves nothing unless they show a majority of the voters.
     check_peer_metrics(world, members).map_err(not_proved)?;
 
     let timeout = world.policy.replace_after;

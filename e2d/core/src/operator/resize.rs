@@ -85,13 +85,16 @@ fn resize(world: &World, lineage: &mut Lineage, size: usize, by: String) -> Resu
     Ok(preview(world, members, lineage.layout.pending.insert(pending)))
 }
 
-/// Records in `lineage` that the node `given` is drained, and that its member, if it has one, must be removed.
-fn drain(world: &World, lineage: &mut Lineage, given: &str, by: String) -> Result<Preview, RequestRefusedError> {
+/// Validates `e2d drain`, and records in `lineage` that the node may no longer be a member. If it is one now, its
+/// removal is recorded as pending. The caller writes `lineage` to the store.
+///
+/// `node_name` is the name, address or ID that the operator `by` typed. Returns the effect to show to that operator.
+fn drain(world: &World, lineage: &mut Lineage, node_name: &str, by: String) -> Result<Preview, RequestRefusedError> {
     let members = stored_members(world, lineage)?;
-    let (node, former) = find_node(world, given)?;
+    let (node, former_ids) = find_node(world, node_name)?;
 
     // A repeated request only reports what is left to do.
-    if let Some(drained) = lineage.layout.drained_as(node, &former) {
+    if let Some(drained) = lineage.layout.drained_as(node, &former_ids) {
         let is_unfinished = draining(&lineage.layout) == Some(drained);
         let remaining = match &lineage.layout.pending {
             Some(pending) if is_unfinished => preview(world, members, pending),
@@ -100,6 +103,7 @@ fn drain(world: &World, lineage: &mut Lineage, given: &str, by: String) -> Resul
         return Ok(Preview { drained: Some(drained), ..remaining });
     }
 
+    // A new drain needs a healthy, full-size cluster with no other change in progress.
     check_cluster(world, lineage, members)?;
     let size = world.size();
     if members.len() != size {
@@ -112,6 +116,7 @@ fn drain(world: &World, lineage: &mut Lineage, given: &str, by: String) -> Resul
     layout.size = Some(size);
     record_drained(world, layout, node);
 
+    // A spare node has no member to remove.
     let Some(member) = members.iter().find(|member| member.node() == Some(node)) else {
         return Ok(Preview { drained: Some(node), ..Preview::default() });
     };

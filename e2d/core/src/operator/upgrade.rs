@@ -88,6 +88,8 @@ pub fn request(world: &World, change: Change) -> Result<Action, RequestRefusedEr
     Ok(Action::WriteLineage { replaces: Some(version.clone()), lineage: Box::new(lineage) })
 }
 
+/// Validates a new etcd upgrade or downgrade, and returns the target version and rollout to store in the lineage
+/// object. The result has no rollout if every voter already runs that version. `Err` says why it cannot start.
 fn start(world: &World, stored: &Lineage, requested: Requested) -> Result<Target, Condition> {
     if crate::protocol::resize::in_progress(stored) {
         let message = "a resize or drain is in progress; retry when it has finished";
@@ -97,6 +99,7 @@ fn start(world: &World, stored: &Lineage, requested: Requested) -> Result<Target
         return Err(Condition::new(Code::HoldActive, format!("a hold is active ({}); run `e2d release`", hold.reason)));
     }
 
+    // The release must be installed on every reachable node, and every member must be healthy and able to move to it.
     let version = resolve(world, requested)?;
     let voters = rollout::voters(world)?;
     for voter in &voters {
@@ -112,6 +115,7 @@ fn start(world: &World, stored: &Lineage, requested: Requested) -> Result<Target
         return Ok(Target { version, snapshot, rollout: None });
     };
 
+    // The snapshot that is taken before the first restart must reach this raft index.
     let start_index = voters.iter().filter_map(|voter| Some(voter.state.progress?.index)).max().unwrap_or_default();
     let switched = done.iter().map(|voter| voter.node).collect();
     let rollout = Rollout { from, start_index, switched, ..Rollout::default() };

@@ -68,7 +68,10 @@ fn create_local_lineage(world: &World, membership: &Membership, members: &[Membe
     Verdict::Act(Action::Recall(Box::new(saved)))
 }
 
-/// Builds the first lineage object of an adopted cluster.
+/// Builds the first lineage object of an adopted cluster: one that was already running before e2d managed it.
+///
+/// Epoch 1 is therefore live at once, has no initial members or backup to restore, and keeps etcd's cluster ID. `nonce`
+/// identifies this version of the object, and `claim_nonce` the epoch.
 fn live_lineage(
     world: &World,
     membership: &Membership,

@@ -103,16 +103,20 @@ fn check_turn(world: &World, origin: Origin<'_>, initial_members: &[InitialMembe
 }
 
 /// Builds the lineage object that claims epoch 1, for an empty cluster or one that restores the `imported` snapshot.
+///
+/// The epoch starts as `Forming`. Its member list stays empty until the initial members mark it live.
 fn first_lineage(
     world: &World,
     me: NodeId,
     initial_members: Vec<InitialMember>,
     imported: Option<&SnapshotInfo>,
 ) -> Lineage {
-    let (nonce, random) = nonces(world);
+    let (write_nonce, claim_nonce) = nonces(world);
+
+    // An imported snapshot already has a lineage ID. Otherwise the ID is random, but never 0, which means no lineage.
     let id = match imported {
         Some(snapshot) => snapshot.lineage,
-        None => LineageId((nonce ^ random.rotate_left(64)).max(1)),
+        None => LineageId((write_nonce ^ claim_nonce.rotate_left(64)).max(1)),
     };
 
     let kind = if imported.is_some() { ClaimKind::Import } else { ClaimKind::Birth };
@@ -127,7 +131,7 @@ fn first_lineage(
         None => "the backup store is empty and no reachable node has data".to_owned(),
     };
     let claim = Claim {
-        nonce: Nonce(random),
+        nonce: Nonce(claim_nonce),
         by: me,
         kind,
         founders: initial_members,
@@ -140,7 +144,7 @@ fn first_lineage(
         format: FORMAT,
         lineage: id,
         seq: 1,
-        nonce: Nonce(nonce),
+        nonce: Nonce(write_nonce),
         epoch: Epoch(1),
         state: LineageState::Forming,
         claim,

@@ -51,12 +51,17 @@ pub fn consider(world: &World) -> Verdict {
     }
 }
 
-/// Chooses this node's vote. The initial member with the lowest node ID proposes, and the others copy its vote.
+/// Chooses this node's vote on which nodes bootstrap a cluster that has no backup store.
+///
+/// The initial member with the lowest node ID proposes, and the others copy its vote if it includes them. `Err` is the
+/// reason to wait, also when this node has already proposed and only needs the others' votes.
 fn choose_vote(world: &World, me: NodeId) -> Result<BootstrapVote, Reason> {
     let preferred = match candidates::for_bootstrap(world) {
         Candidates::Complete(members) => members.into_iter().map(|member| member.node).collect(),
         Candidates::Wait(reason) => return Err(reason),
     };
+
+    // The set must include a majority of each set that its nodes voted for earlier, or two clusters could form.
     let initial_members = compatible_set(world, me, preferred).ok_or(Reason::VowsConflict)?;
 
     let proposer = initial_members.first().copied().unwrap_or(me);
@@ -67,8 +72,8 @@ fn choose_vote(world: &World, me: NodeId) -> Result<BootstrapVote, Reason> {
         };
     }
 
-    // This node's vote stands unless a peer voted differently in the same or a later round, which calls for a higher
-    // round.
+    // This node is the proposer. It keeps its proposal unless the set has changed, or a peer voted differently in the
+    // same or a later round.
     let own_vote = world.state.vows.last();
     if let Some(vote) = own_vote
         && vote.founders == initial_members
@@ -77,6 +82,7 @@ fn choose_vote(world: &World, me: NodeId) -> Result<BootstrapVote, Reason> {
         return Err(Reason::FoundersMissing(missing_votes(world, vote, me)));
     }
 
+    // A new proposal supersedes all known votes by using a higher round.
     let peer_votes = world.peer_states().filter_map(|(_, peer_state)| peer_state.vow.as_ref());
     let highest_round = peer_votes.chain(own_vote).map(|vote| vote.round).max().unwrap_or(0);
     Ok(BootstrapVote { round: highest_round.saturating_add(1), founders: initial_members })
@@ -176,6 +182,9 @@ fn reachable_initial_member(world: &World, node: NodeId) -> Option<InitialMember
 }
 
 /// Builds the live lineage object of epoch 1, with IDs that are derived from the vote.
+///
+/// There is no backup store to share the object through, so each initial member builds the same one from the unanimous
+/// vote. No etcd has started yet: member IDs are computed as etcd will, and machine details are added later.
 fn voted_lineage(vote: &BootstrapVote, initial_members: Vec<InitialMember>) -> Lineage {
     let (id, nonce) = vote.bootstrap_ids();
     let token = raft_id::token(id, Epoch(1), nonce);

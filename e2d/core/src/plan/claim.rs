@@ -101,7 +101,11 @@ impl Attempt {
     }
 }
 
-/// Claims the next epoch if the forming one has stalled or keeps failing, or must restore a different backup.
+/// Retries a bootstrap or restore by claiming the next epoch, if the current attempt has stalled, keeps failing, or
+/// must restore a different backup.
+///
+/// Applies only while the epoch is forming, and only on a node that is empty or has never served clients. `Idle` lets
+/// the later decisions run, which is how an initial member continues the current attempt.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let Some(lineage) = world.lineage() else { return Verdict::Idle };
@@ -124,6 +128,7 @@ pub fn consider(world: &World) -> Verdict {
         return Verdict::Wait(Reason::ClaimUnderWay { epoch: lineage.epoch, patience: remaining });
     }
 
+    // A peer that has already become a member of this epoch may have served clients.
     if let Err(reason) = check_no_peer_has_data(world, lineage) {
         return Verdict::Wait(reason);
     }
@@ -182,7 +187,10 @@ fn choose_initial_members(world: &World, lineage: &Lineage, attempt: &Attempt) -
     Ok(available)
 }
 
-/// Writes the claim of the next epoch, once the store shows the current one and it is this node's turn.
+/// Replaces a stalled or failed bootstrap or restore (`attempt`) by claiming the next epoch for `initial_members`.
+///
+/// Returns a conditional write of the lineage object. Waits instead if the store's object is not the one that this node
+/// knows, if this node is not among `initial_members`, or if its turn has not come.
 fn replace_claim(world: &World, lineage: &Lineage, attempt: &Attempt, initial_members: Vec<InitialMember>) -> Verdict {
     let Some((stored, version)) = world.stored_lineage() else { return Verdict::Wait(store::wait_reason(world)) };
     if stored.nonce != lineage.nonce {
@@ -200,9 +208,9 @@ fn replace_claim(world: &World, lineage: &Lineage, attempt: &Attempt, initial_me
         return Verdict::Wait(Reason::AnothersTurn(initial_members[0].node));
     }
 
-    let (nonce, random) = nonces(world);
+    let (nonce, claim_nonce) = nonces(world);
     let claim = Claim {
-        nonce: Nonce(random),
+        nonce: Nonce(claim_nonce),
         by: initial_members[position].node,
         founders: initial_members,
         source: attempt.next_source,
@@ -211,7 +219,8 @@ fn replace_claim(world: &World, lineage: &Lineage, attempt: &Attempt, initial_me
     };
     let mut next = lineage.next_epoch(Nonce(nonce), claim);
 
-    // A restore request that named another backup than the claim would be taken for a new request.
+    // Keep an operator's restore request in line with the backup that was chosen. If they differed, it would look like
+    // a new request and replace this claim too.
     if let Some(request) = &mut next.ending
         && let AfterPause::Restore(requested) = &mut request.next
         && let Some(source) = attempt.next_source

@@ -19,8 +19,13 @@ use crate::state::node_state::EtcdState;
 use std::net::IpAddr;
 
 /// Stops etcd and retires the node ID if another machine runs the same disk and this one is the copy.
+///
+/// The original is the machine at the member's recorded peer URL, and carries on. Any other stops etcd first, and
+/// decides in a later planning round whether to retire, which quarantines its data and gives it a new node ID.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
+    // `clone_at` is the address of a peer that gossips this node's ID. Without one, a peer may still share its member
+    // ID.
     let Some(other) = world.clone_at else { return check_duplicate_member(world) };
 
     let expected_url = membership::expected_peer_url(world);
@@ -40,12 +45,14 @@ pub fn consider(world: &World) -> Verdict {
         return retire(world, because);
     }
 
+    // No peer URL is recorded from here on. An empty disk has nothing to lose by taking a new ID.
     let is_empty = world.state.phase == Phase::Empty && world.data == Some(DataDir::Empty);
     if is_empty {
         return retire(world, format!("the machine at {other} is running a copy of this empty disk"));
     }
 
     match world.state.place {
+        // The member was removed from the cluster, so both copies retire once other members have quorum.
         Some(membership) if is_unlisted(world, &membership) => startup::on_removed(world, &membership),
         // Neither copy can be identified as the original.
         _ => Verdict::Wait(Reason::Cloned(other.to_string())),

@@ -20,6 +20,7 @@ use crate::state::local_state::{Identity, MAX_FORMER_IDS, Phase};
 pub fn consider(world: &World) -> Verdict {
     let Some(data) = &world.data else { return Verdict::Wait(Reason::DataNotSeen) };
     match data {
+        // The directory could not be inspected, which says nothing about its contents.
         DataDir::Unseen(what) => return Verdict::Wait(Reason::DataUnseen(what.clone())),
         DataDir::ForeignOwner(what) => {
             return Verdict::Act(Action::Refuse { why: Refusal::ForeignOwner(what.clone()) });
@@ -36,10 +37,13 @@ pub fn consider(world: &World) -> Verdict {
     let Some(identity) = &world.identity else {
         return Verdict::Act(Action::Identify(new_identity(world, vec![])));
     };
+
+    // The ID was retired earlier: stop etcd, quarantine the data and create a new ID, one step per planning round.
     if world.state.phase == Phase::Abandoned {
         return replace_retired_id(world, identity, data);
     }
 
+    // A member that has lost raft state must never run under its old identity (S11).
     if let Some(because) = detect_data_loss(world, identity.node, data) {
         return retire(world, because);
     }

@@ -27,6 +27,9 @@ const RESERVE_BYTES: u64 = 1 << 30;
 
 /// Starts a restore drill of the newest verified snapshot if one is due, all members serve, and there is enough disk
 /// space.
+///
+/// A drill is a trial restore beside the running etcd, on one node of the cluster. `Wait` reports what blocks a drill
+/// that this node should run. `Idle` means that it has none to run, or lacks the observations to decide.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let Some(membership) = world.state.place else { return Verdict::Idle };
@@ -38,10 +41,13 @@ pub fn consider(world: &World) -> Verdict {
     if !is_due(world, &membership, view) || !is_drill_runner(world, members) {
         return Verdict::Idle;
     }
+
+    // Taking a snapshot has priority. Backups are suspended while the members' data may be inconsistent.
     if backup::is_snapshot_due(world) || backup::suspension(world).is_some() {
         return Verdict::Idle;
     }
 
+    // A drill loads this node, so it does not run in a degraded cluster.
     if members.len() < world.size() {
         return Verdict::Wait(Reason::NodesMissing { present: members.len(), needed: world.size() });
     }

@@ -14,6 +14,7 @@ use crate::protocol::query::roster;
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     if !world.leads() {
+        // If etcd's leader runs but its e2d is down, no node can remove members. Followers report that.
         return match safety::unsupervised_leader(world) {
             Some((leader, node)) => Verdict::Wait(Reason::LeaderUnattended { leader, node }),
             None => Verdict::Idle,
@@ -24,6 +25,7 @@ pub fn consider(world: &World) -> Verdict {
     let Some(membership) = world.state.place else { return Verdict::Idle };
     let is_suspect = |member: &&Member| member.id != membership.member && safety::may_be_dead(world, member);
 
+    // The first removable member wins. If there is none, report why the last suspected voter cannot be removed.
     let mut waiting = Verdict::Idle;
     for member in members.iter().filter(is_suspect) {
         // The `learner` decision removes learners that never start, after a timeout.
@@ -31,6 +33,7 @@ pub fn consider(world: &World) -> Verdict {
             continue;
         }
 
+        // A member that is down with a full disk is removed only if a spare node can take its place.
         if let Some(evidence) = safety::prove_disk_full(world, members, member)
             && !roster::spares(world, members).is_empty()
         {

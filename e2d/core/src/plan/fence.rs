@@ -16,9 +16,14 @@ use crate::state::local_state::{Membership, Phase, State};
 
 /// Stops etcd if a newer epoch or a conflicting claim is known, and retires the node ID once the local data is no
 /// longer needed.
+///
+/// This keeps a member that missed a restore from serving its old data (S16). Claims conflict if the lineage object has
+/// this member's epoch number, but from a different bootstrap or restore.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let Some(membership) = world.state.place else { return Verdict::Idle };
+
+    // A stopped member refuses to start if the backup store belongs to another cluster.
     if let Some(refusal) = other_lineage(world) {
         return refusal;
     }
@@ -29,6 +34,7 @@ pub fn consider(world: &World) -> Verdict {
     let is_superseded = lineage.epoch > membership.epoch;
     let claims_conflict = lineage.epoch == membership.epoch && lineage.claim.nonce != membership.claim;
     if !is_superseded && !claims_conflict {
+        // The epoch is current, but can never regain quorum once most of its voters have left.
         if safety::has_majority_left(world, lineage) {
             return retire(world, "a majority of the members has bootstrapped another cluster".to_owned());
         }
@@ -41,13 +47,14 @@ pub fn consider(world: &World) -> Verdict {
 
     // An initial member that never served either joins the new claim (`start_epoch`), or replaces that claim if it
     // stalls (`claim`).
-    let is_named = world.node().is_some_and(|me| lineage.initial_member(me).is_some());
+    let is_in_new_claim = world.node().is_some_and(|me| lineage.initial_member(me).is_some());
     let never_served = world.state.phase == Phase::Founding && !world.state.opened;
-    let may_rejoin_claim = never_served && lineage.state == LineageState::Forming && (is_named || is_superseded);
+    let may_rejoin_claim = never_served && lineage.state == LineageState::Forming && (is_in_new_claim || is_superseded);
     if may_rejoin_claim {
         return Verdict::Idle;
     }
 
+    // Neither claim is newer, so etcd stays stopped and the data is kept.
     if claims_conflict {
         return Verdict::Wait(Reason::ClaimsConflict(membership.epoch));
     }

@@ -58,8 +58,10 @@ fn without_invitation(world: &World, lineage: &Lineage) -> Verdict {
     if is_epoch_serving { wait_for_slot(world) } else { Verdict::Idle }
 }
 
-/// Saves the offered membership to disk, and then starts etcd once the startup check passes.
+/// Takes the next step of joining the cluster, after the leader has added this node as a learner and gossiped an
+/// `invitation`. Successive planning rounds save the membership to disk, run the startup check, and start etcd.
 fn accept_invitation(world: &World, lineage: &Lineage, invitation: &Invitation) -> Verdict {
+    // An earlier round has already started etcd.
     if world.runs().is_some() {
         return Verdict::Wait(Reason::Settling);
     }
@@ -72,7 +74,9 @@ fn accept_invitation(world: &World, lineage: &Lineage, invitation: &Invitation) 
         member: invitation.member,
         archive: None,
     };
-    let state = State {
+
+    // `ran` and `opened` mean that etcd *may* have run and served clients, so they are saved before it starts.
+    let joining_state = State {
         phase: Phase::Joining,
         place: Some(membership),
         start: world.state.start.max(1),
@@ -81,8 +85,8 @@ fn accept_invitation(world: &World, lineage: &Lineage, invitation: &Invitation) 
         seal: None,
         ..world.state.clone()
     };
-    if world.state != state {
-        return Verdict::Act(Action::Remember(Box::new(state)));
+    if world.state != joining_state {
+        return Verdict::Act(Action::Remember(Box::new(joining_state)));
     }
 
     // Only peers can detect a disk that was rolled back to before its first start.
@@ -97,6 +101,7 @@ fn accept_invitation(world: &World, lineage: &Lineage, invitation: &Invitation) 
         members: invitation.members.clone(),
         token: lineage.token(),
         gate: Gate::Open,
+        // etcd's initial corruption check needs a serving member to compare with.
         compares: health::others_serve(world, &membership),
     })))
 }

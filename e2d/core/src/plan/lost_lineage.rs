@@ -19,8 +19,8 @@ use crate::state::node_state::StoreState;
 /// newer than the restored cluster.
 const SKIPPED_EPOCHS: u64 = 100_000;
 
-/// Claims a new epoch from the latest backup of the `--lineage` lineage, if its lineage object stays missing and no
-/// node has data.
+/// Restores a cluster of which only backups remain: its disks and lineage object are lost, and the operator has named
+/// it with `--lineage`. Claims a new epoch from the latest backup, unless a reachable node still has data.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let Some(LostLineage { view, id, since }) = store::lost_lineage(world) else { return Verdict::Idle };
@@ -28,6 +28,7 @@ pub fn consider(world: &World) -> Verdict {
         return Verdict::Idle;
     }
 
+    // A cluster that still runs out of this node's reach would rewrite its lineage object, so give it time to.
     let remaining = store::REWRITE_TIMEOUT.saturating_sub(world.now.since(since));
     if !remaining.is_zero() {
         return Verdict::Wait(Reason::MayBeRewritten { remaining });
@@ -36,23 +37,27 @@ pub fn consider(world: &World) -> Verdict {
         return Verdict::Wait(reason);
     }
 
-    let Some(mut past) = reconstruct(world, view, id) else { return Verdict::Wait(Reason::NothingToFollow(id)) };
+    let Some(mut reconstructed) = reconstruct(world, view, id) else {
+        return Verdict::Wait(Reason::NothingToFollow(id));
+    };
 
-    // The snapshot stays pinned only if it has the writes of the other backups.
-    if let Some(pinned) = past.pinned
+    // The reconstructed object pins the newest snapshot. If that was taken from a stopped member's disk, it may lack
+    // writes that the other backups have. It is then unpinned, so that those are restored.
+    if let Some(pinned) = reconstructed.pinned
         && let Some(snapshot) = view.archives.iter().find(|listed| listed.id == pinned.archive)
     {
-        match survivor::covers_backups(world, &past, snapshot) {
+        match survivor::covers_backups(world, &reconstructed, snapshot) {
             Ok(true) => {}
-            Ok(false) => past.pinned = None,
+            Ok(false) => reconstructed.pinned = None,
             Err(verdict) => return verdict,
         }
     }
 
+    // A reachable peer that has not gossiped its state yet may have data.
     if let Err(reason) = loss::all_reported(world) {
         return Verdict::Wait(reason);
     }
-    claim_from_latest_backup(world, &past)
+    claim_from_latest_backup(world, &reconstructed)
 }
 
 /// Checks that no peer has data, or sees a lineage object in its own backup store.
@@ -112,6 +117,9 @@ fn reconstruct(world: &World, view: &StoreView, id: LineageId) -> Option<Lineage
 }
 
 /// Builds a lineage object without members, for an epoch that is known only from its snapshots.
+///
+/// It stands in for the lost object as the predecessor of the next epoch, and is never stored itself. Everything but
+/// the arguments is a placeholder.
 fn synthesize(id: LineageId, epoch: Epoch, by: NodeId) -> Lineage {
     let claim = Claim {
         nonce: Nonce(0),

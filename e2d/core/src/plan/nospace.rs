@@ -20,6 +20,9 @@ const COMPACTION_DELAY: Duration = Duration::from_secs(3);
 const RETRY_INTERVAL: Duration = Duration::from_mins(1);
 
 /// Takes the next step of a NOSPACE recovery on the leader: compact, defragment or disarm the alarm.
+///
+/// Successive planning rounds compact the history, defragment each member that is near its quota, and disarm the alarms
+/// of those that no longer are. If live data alone fills the quota, this waits for an operator.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let alarmed = &world.etcd.full;
@@ -36,9 +39,11 @@ pub fn consider(world: &World) -> Verdict {
     let is_near_quota = |id: &MemberId| near_quota.iter().any(|(member, _)| member.id == *id);
     let recovered: Vec<MemberId> = alarmed.iter().copied().filter(|id| !is_near_quota(id)).collect();
     let Some((largest, space)) = near_quota.iter().max_by_key(|(_, space)| space.file_bytes) else {
+        // No member is near its quota any more.
         return Verdict::Act(Action::LiftAlarm { members: recovered });
     };
 
+    // Compact first, and give the followers time to finish: defragmentation only reclaims what compaction has freed.
     let head = status.revision;
     let Some(compacted) = &world.upkeep.compacted else {
         return Verdict::Act(Action::Compact { to: first_compaction_target(world, head) });
@@ -50,7 +55,8 @@ pub fn consider(world: &World) -> Verdict {
 
     if let Some((next, _)) = near_quota.iter().find(|(member, space)| is_due(world, member.id, *space)) {
         // No leadership transfer: writes fail anyway, and a new leader would start over.
-        return match maintenance::defragment(world, members, next, false) {
+        let transfer_leadership = false;
+        return match maintenance::defragment(world, members, next, transfer_leadership) {
             Ok(action) => Verdict::Act(action),
             Err(reason) => Verdict::Wait(reason),
         };
@@ -59,7 +65,7 @@ pub fn consider(world: &World) -> Verdict {
         return Verdict::Act(Action::LiftAlarm { members: recovered });
     }
 
-    // Still near the quota, so the remaining history is compacted too.
+    // Still near the quota, so compact the recent revisions that the first compaction kept.
     let remaining_revisions = head.0 - compacted.value.0;
     let is_retry_due = remaining_revisions > 0 && since_compaction >= RETRY_INTERVAL;
     if remaining_revisions >= KEPT_REVISIONS || is_retry_due {

@@ -71,32 +71,47 @@ fn unseal(world: &World, lineage: &Lineage) -> Verdict {
     Verdict::Act(Action::Remember(Box::new(state)))
 }
 
-/// Stops etcd and durably commits not to start it until the epoch is live. This requires reading the request from the
-/// store; during an outage etcd keeps running with its membership frozen.
+/// Takes this node's next step towards *sealing* its disk, after a pause, restore or recovery was requested.
+///
+/// Sealing takes two planning rounds: the first stops etcd, and the second records on disk that etcd must stay stopped
+/// until the epoch is live again. Other nodes rely on that record to conclude that this member accepts no more writes.
+/// A new member that has no data yet is not sealed: it retires its node ID, which makes it an empty node again, or
+/// waits.
 fn seal(world: &World, lineage: &Lineage) -> Verdict {
+    // `lineage` may have come from gossip. Act only once this node has read the same version from the backup store, so
+    // that etcd keeps running during a store outage.
     let is_request_stored = world.stored_lineage().is_some_and(|(stored, _)| stored.nonce == lineage.nonce);
     if !is_request_stored {
         return Verdict::Wait(store::wait_reason(world));
     }
 
-    if world.runs().is_some() {
+    let is_etcd_running = world.runs().is_some();
+    if is_etcd_running {
         return stop_followers_first(world, lineage);
     }
 
-    let is_alone = lineage.members.iter().all(|member| member.node == world.node());
     match (world.state.phase, &world.data) {
-        (Phase::Joining, Some(DataDir::Empty | DataDir::Unlogged(_))) => retire(
-            world,
-            format!("epoch {} is {}, and this node had not finished joining", lineage.epoch, lineage.state),
-        ),
-        // Only sealed or empty nodes advance the request.
-        (Phase::Founding, Some(DataDir::Empty)) if is_alone || safety::others_have_no_data(world, lineage) => {
-            retire(world, format!("epoch {} is {}, and no member has data", lineage.epoch, lineage.state))
+        // A learner without a raft log has nothing to preserve, and cannot finish joining a stopped cluster.
+        (Phase::Joining, Some(DataDir::Empty | DataDir::Unlogged(_))) => {
+            let because =
+                format!("epoch {} is {}, and this node had not finished joining", lineage.epoch, lineage.state);
+            retire(world, because)
         }
-        // An initial member with an empty disk has no data to seal, and its gossiped state already shows that.
+
+        // An initial member of the epoch that has not restored or written any data yet.
         (Phase::Founding, Some(DataDir::Empty)) => {
-            Verdict::Wait(Reason::LineageStands { epoch: lineage.epoch, state: lineage.state })
+            let is_only_member = lineage.members.iter().all(|member| member.node == world.node());
+            let no_member_has_data = is_only_member || safety::others_have_no_data(world, lineage);
+            if no_member_has_data {
+                // Only sealed or empty nodes carry out the request. None will be sealed, so this one becomes empty.
+                retire(world, format!("epoch {} is {}, and no member has data", lineage.epoch, lineage.state))
+            } else {
+                // The members with data carry out the request. Gossip already tells them that this disk is empty.
+                Verdict::Wait(Reason::LineageStands { epoch: lineage.epoch, state: lineage.state })
+            }
         }
+
+        // The normal case: write the seal to the local state file.
         _ => Verdict::Act(Action::Remember(Box::new(sealed_state(world, lineage)))),
     }
 }
@@ -175,7 +190,10 @@ fn request_resume(world: &World, lineage: &Lineage, pause: &EpochEndRequest, ver
     write_staggered(world, version, next)
 }
 
-/// Moves from `pausing` to `paused` by pinning a final snapshot, or back to `live` if the pause is cancelled.
+/// Takes the next step on a sealed or empty node while the lineage object is `pausing`.
+///
+/// Once the epoch can accept no more writes, this writes `paused` and *pins* the backup with the latest data: the
+/// object names it as the one to continue from. `version` is the stored version that the write replaces.
 fn finish_pause(world: &World, lineage: &Lineage, version: &Version) -> Verdict {
     // The lineage object has changed since this disk was sealed, so the seal is renewed for the newer request.
     let is_seal_outdated = world.state.phase == Phase::Sealed && world.state.seal != Some(lineage.seq);
@@ -183,20 +201,23 @@ fn finish_pause(world: &World, lineage: &Lineage, version: &Version) -> Verdict 
         return Verdict::Act(Action::Remember(Box::new(sealed_state(world, lineage))));
     }
 
+    // A resume or recovery goes straight back to `live` if the existing members can continue without a restore.
     if let Some(live) = cancel_pause(world, lineage) {
         return write_staggered(world, version, live);
     }
 
-    let own = node_state::own_state(world);
-    let sealed = sealed_disks(world, lineage, &own, |seal| seal == lineage.seq);
+    // Wait until a majority is sealed for this request, or every member is sealed or lost.
+    let own_state = node_state::own_state(world);
+    let sealed = sealed_disks(world, lineage, &own_state, |seal| seal == lineage.seq);
     if let Err(reason) = check_epoch_over(world, lineage, &sealed) {
         return Verdict::Wait(reason);
     }
 
+    // `Err` is a step that must come first, such as taking the final snapshot or waiting for the node that takes it.
     let pinned = match choose_snapshot_to_pin(world, lineage, &sealed) {
         Ok(pinned) => pinned,
         Err(verdict) => match requested_snapshot(lineage) {
-            // The operator has already chosen another snapshot.
+            // Damaged or conflicting backups need an operator's choice, which a restore request has already made.
             Some(requested) if needs_operator(world, &verdict) => requested,
             _ => return verdict,
         },

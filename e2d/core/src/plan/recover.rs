@@ -26,6 +26,9 @@ const CONFIRM_DELAY: Duration = Duration::from_secs(10);
 
 /// Requests a recovery once a majority of the voters is proved lost or has damaged data, and the survivors cannot form
 /// a quorum.
+///
+/// Runs on the remaining members under `--quorum-loss-policy=auto`. The request is a write of the lineage object, which
+/// the `pause` decision then executes.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let recovers_automatically = world.policy.recovers && world.policy.has_store;
@@ -43,7 +46,7 @@ pub fn consider(world: &World) -> Verdict {
 
     let Some(quorum_loss) = prove_quorum_loss(world, lineage, &membership) else { return Verdict::Idle };
 
-    // The survivors act in turn, by node ID.
+    // The proof must last for a while, in case a disk is being moved. The survivors then act in turn, by node ID.
     let position = quorum_loss.survivors.iter().filter(|node| Some(**node) < world.node()).count();
     let delay = CONFIRM_DELAY + stagger(position);
     let elapsed = world.now.since(quorum_loss.since.max(world.lineage_since));
@@ -51,6 +54,7 @@ pub fn consider(world: &World) -> Verdict {
         return Verdict::Wait(Reason::MajorityLost { remaining: delay.saturating_sub(elapsed) });
     }
 
+    // Members that only seem replaced may run in another network, and get time to answer through the backup store.
     if let Err(reason) = challenge::confirm(world, lineage, &[]) {
         return Verdict::Wait(reason);
     }
@@ -69,6 +73,9 @@ struct QuorumLoss {
 }
 
 /// Proves that the survivors cannot form a quorum, and that every other stored member is gone or has damaged data.
+///
+/// A survivor is a reachable member with intact data. Returns the survivors and the time of the latest proof, or `None`
+/// if quorum is still possible or any member is merely unreachable.
 fn prove_quorum_loss(world: &World, lineage: &Lineage, membership: &Membership) -> Option<QuorumLoss> {
     let damaged = damaged_since(world, lineage);
     let damaged_at = |member: &StoredMember| damaged.get(&member.node?).copied();

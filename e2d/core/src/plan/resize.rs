@@ -31,15 +31,18 @@ pub fn cancel_join(world: &World) -> Verdict {
 }
 
 /// Removes one surplus or drained voter, or marks the resize or drain as finished once none is left.
+///
+/// Runs only on the leader of a cluster whose size an operator has set. A leader that must leave transfers leadership
+/// instead of removing itself.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let Some((layout, members)) = requested(world) else { return Verdict::Idle };
     let pending = layout.pending.as_ref();
 
-    // While voters are missing, `learner` adds them and nothing is removed.
-    let occupied = roster::occupied(world, members);
+    // Replacements join first: while voters are missing, the `learner` decision adds them and nothing is removed.
+    let undrained_members = roster::occupied(world, members);
     let min_voters = pending.map_or(world.size(), |pending| pending.voters);
-    if occupied < min_voters {
+    if undrained_members < min_voters {
         if pending.is_some() && roster::spares(world, members).is_empty() {
             let next = "start an empty node, or revert with `e2d resize` or `e2d drain --undo`";
             return Verdict::Wait(Reason::Resizing(format!("no spare node is reachable; {next}")));
@@ -47,12 +50,13 @@ pub fn consider(world: &World) -> Verdict {
         return Verdict::Idle;
     }
 
-    let named = pending.map(|pending| pending.leaving.as_slice()).unwrap_or_default();
-    let leaving = roster::leaving(world, members, occupied.min(world.size()), named);
+    let requested_to_leave = pending.map(|pending| pending.leaving.as_slice()).unwrap_or_default();
+    let leaving = roster::leaving(world, members, undrained_members.min(world.size()), requested_to_leave);
     if leaving.is_empty() && pending.is_none() {
         return Verdict::Idle;
     }
 
+    // Only a healthy cluster is changed (S5).
     if let Some(problem) = roster::degradation(world, members) {
         return Verdict::Wait(Reason::Resizing(problem));
     }
@@ -66,6 +70,7 @@ pub fn consider(world: &World) -> Verdict {
         return remove_or_transfer(world, members, next, &leaving);
     }
 
+    // No member is left to remove, so the request is complete.
     let (nonce, _) = nonces(world);
     let mut finished = stored.next(Nonce(nonce));
     finished.layout.pending = None;

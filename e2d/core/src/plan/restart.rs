@@ -55,10 +55,13 @@ fn check_start(world: &World, membership: &Membership) -> Result<(), Verdict> {
         Some(DataDir::Unlogged(_)) if loss::is_joining_lost_cluster(world) => {
             return Err(retire(world, "all other members were lost before this node finished joining".to_owned()));
         }
+        // Damaged data, or data without a raft log, is given up only if there is a quorum to resync from.
         Some(DataDir::Unreadable(what) | DataDir::Unlogged(what)) => return Err(startup::on_damaged_data(world, what)),
+        // Other decisions handle a directory that is empty or must not be used.
         _ => return Err(Verdict::Idle),
     };
 
+    // Some causes of etcd's last exit would only recur.
     if let Process::Exited { cause, .. } = &world.etcd.process {
         match cause {
             ExitCause::NewerData(what) => {
@@ -70,9 +73,11 @@ fn check_start(world: &World, membership: &Membership) -> Result<(), Verdict> {
         }
     }
 
+    // Ask the peers whether this member was removed, fenced or rolled back, then look for a snapshot ahead of its disk.
     startup::check(world)?;
     startup::check_store(world, data.index)?;
 
+    // A crash-looping member may give up its data and rejoin instead of starting again.
     match resync::before_start(world) {
         Some(verdict) => Err(verdict),
         None => Ok(()),
@@ -155,7 +160,10 @@ fn while_running(world: &World) -> Verdict {
     }
 }
 
-/// Returns the member list, gossip addresses and peer progress if they are due to be persisted.
+/// Returns this node's updated view of the cluster if it should be written to disk now, and otherwise `None`.
+///
+/// The saved members and addresses let the node find its peers after a restart, and their raft positions let it detect
+/// a peer's disk rollback. Changes are saved at once, except that advancing raft indexes are saved periodically.
 fn cluster_state_to_save(world: &World) -> Option<SavedClusterState> {
     let on_disk = &world.recall;
     let mut next = on_disk.clone();
@@ -163,16 +171,19 @@ fn cluster_state_to_save(world: &World) -> Option<SavedClusterState> {
         next.members = member_list::build(world, members);
     }
 
+    // Without a backup store, the leader keeps the member list in its own copy of the lineage object up to date.
     let updated_lineage = member_list::storeless_update(world);
     let members_changed =
         next.members != on_disk.members || updated_lineage.is_some() || is_stored_list_outdated(world, &next);
     if members_changed {
         next.lineage = updated_lineage.or(next.lineage);
+        // Note the lineage object's version, so that a later start can tell which of the two member lists is newer.
         next.listed = next.lineage.as_ref().map(Lineage::version).unwrap_or_default();
     }
 
     record_peers(world, &mut next);
-    next.etcd = upgrade::proven(world);
+    let last_stable_release = upgrade::proven(world);
+    next.etcd = last_stable_release;
 
     let is_due = members_changed
         || next.addresses != on_disk.addresses

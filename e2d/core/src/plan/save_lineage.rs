@@ -17,9 +17,12 @@ pub fn consider(world: &World) -> Verdict {
 }
 
 /// Returns the copy of the lineage object, from the backup store or a peer, that supersedes the one saved on disk.
+///
+/// `None` means that there is nothing new to save. `world.copies` are the copies that peers have gossiped.
 fn newest(world: &World) -> Option<&Lineage> {
     let stored = world.stored_lineage().map(|(lineage, _)| lineage);
     let Some(saved) = world.lineage() else {
+        // Nothing is saved yet. Prefer the store, then the cluster that this node voted to bootstrap, then any peer.
         return stored.or_else(|| voted_lineage(world)).or_else(|| latest(world.copies.values()));
     };
 
@@ -32,6 +35,7 @@ fn newest(world: &World) -> Option<&Lineage> {
         return Some(stored);
     }
 
+    // An empty node belongs to no cluster, so it may switch to a different lineage.
     if is_unbound(world) {
         let is_other_lineage = |copy: &&Lineage| copy.lineage != saved.lineage;
 
@@ -61,6 +65,7 @@ fn newest(world: &World) -> Option<&Lineage> {
         return latest(copies.filter(|copy| copy.lineage == membership.lineage));
     }
 
+    // The normal case: a later version of the same lineage.
     latest(copies.filter(|copy| copy.is_newer_than(saved)))
 }
 

@@ -28,6 +28,9 @@ const STRAGGLER_TIMEOUT: Duration = Duration::from_secs(5);
 const MAX_READ_AGE: Duration = Duration::from_secs(2);
 
 /// Takes the next step of a bootstrap or restore on a node that the current claim names as an initial member.
+///
+/// The node first *commits* to the claim by recording its membership on disk. Later planning rounds restore its data if
+/// there is a backup, start etcd, and open it to clients.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     let Some(me) = world.node() else { return Verdict::Idle };
@@ -76,8 +79,12 @@ fn on_other_host(world: &World, lineage: &Lineage, initial_member: &InitialMembe
     Verdict::Wait(Reason::Elsewhere(initial_member.peer_url.clone()))
 }
 
-/// Durably commits to the claim, once this node has read it from the store.
+/// Records on disk that this node is an initial member of the claimed epoch (`Phase::Founding`).
+///
+/// Each call returns one step. Leftovers of an earlier attempt go first: etcd is stopped, and its data is quarantined
+/// if it never served clients. Any other data is kept, and blocks the commit.
 fn commit_to_claim(world: &World, lineage: &Lineage, initial_member: &InitialMember) -> Verdict {
+    // Gossip is not enough: this node must have read the claim from the store or, without a store, have voted for it.
     if let Err(reason) = check_claim(world, lineage) {
         return Verdict::Wait(reason);
     }
@@ -136,8 +143,11 @@ fn check_claim(world: &World, lineage: &Lineage) -> Result<(), Reason> {
     Ok(())
 }
 
-/// Advances an initial member that has committed to the claim: restores its data, starts etcd, and marks the epoch
-/// live.
+/// Returns the next step for an initial member that has recorded the claim of a new epoch on its disk.
+///
+/// * Bootstrap: mark the epoch live once all initial members have committed, then start etcd open to clients.
+/// * Restore: restore the backup, start etcd gated (closed to clients), mark the epoch live once a majority has the
+///   same keyspace hash, then open the client port.
 fn advance(world: &World, lineage: &Lineage, initial_member: &InitialMember) -> Verdict {
     let is_bootstrap = lineage.claim.kind == ClaimKind::Birth;
     let is_live = lineage.state == LineageState::Live;
@@ -147,6 +157,8 @@ fn advance(world: &World, lineage: &Lineage, initial_member: &InitialMember) -> 
     if is_stopped && let Some(DataDir::Unreadable(what) | DataDir::Unlogged(what)) = &world.data {
         return on_unreadable_data(world, lineage, what);
     }
+
+    // The epoch went live, but no member has its data any more. Retiring makes this an empty node for the next epoch.
     if is_live && is_stopped && has_no_data_anywhere(world, lineage) {
         return retire(world, "this initial member never started, and no other member has data".to_owned());
     }
@@ -162,6 +174,7 @@ fn advance(world: &World, lineage: &Lineage, initial_member: &InitialMember) -> 
         Some(Gate::Open) => became_member(world),
         Some(Gate::Gated) if is_live => open::consider(world, lineage),
         Some(Gate::Gated) => go_live_if_hashes_match(world, lineage),
+        // etcd is not running in the remaining cases.
         None if is_bootstrap && !is_live => go_live_if_all_committed(world, lineage),
         None if !is_bootstrap && !has_data => restore(world, lineage, initial_member),
         None if is_live => start(world, lineage, initial_member, Gate::Open),
@@ -319,20 +332,24 @@ fn go_live_if_hashes_match(world: &World, lineage: &Lineage) -> Verdict {
 }
 
 /// Checks that a majority of the initial members has this node's keyspace hash, and that no gated one contradicts it.
-fn check_hashes(world: &World, lineage: &Lineage, own: KvHash) -> Result<(), Reason> {
+///
+/// This shows that they restored the same data, before any client is let in (S7). `Err` is the reason to wait.
+fn check_hashes(world: &World, lineage: &Lineage, own_hash: KvHash) -> Result<(), Reason> {
     let gated_peers = world.peer_states().filter(|(node, state)| {
         lineage.initial_member(*node).is_some()
             && state.is_committed_to(lineage.claim.nonce)
             && state.etcd == EtcdState::Gated
     });
-    let is_comparable = |hash: KvHash| hash.revision == own.revision && hash.compacted == own.compacted;
+
+    // Hashes of different revision ranges differ even for the same data. Such a peer only counts as a straggler.
+    let is_comparable = |hash: KvHash| hash.revision == own_hash.revision && hash.compacted == own_hash.compacted;
 
     // The count includes this node.
     let mut matching = 1;
     let mut has_straggler = false;
     for (_, state) in gated_peers {
         match state.hash {
-            Some(hash) if hash == own => matching += 1,
+            Some(hash) if hash == own_hash => matching += 1,
             Some(hash) if is_comparable(hash) => return Err(Reason::HashesDiffer),
             _ => has_straggler = true,
         }
@@ -380,8 +397,11 @@ fn latest_change(world: &World, lineage: &Lineage) -> crate::base::time::Moment 
 }
 
 /// Builds an initial member's entry in the stored member list, with what is known about its machine.
+///
+/// The machine details are this node's own, or those that the peer has gossiped, if any. They are later used to prove
+/// that the member is gone.
 fn to_stored_member(world: &World, lineage: &Lineage, initial_member: &InitialMember) -> StoredMember {
-    // A bootstrap marks its members as started in advance.
+    // A bootstrap writes this list just before any etcd starts, so it marks all members as started in advance.
     let is_bootstrap = lineage.claim.kind == ClaimKind::Birth;
     let base = StoredMember {
         node: Some(initial_member.node),

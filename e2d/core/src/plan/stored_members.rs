@@ -19,6 +19,9 @@ const VISIBILITY_DELAY: Duration = Duration::from_secs(15);
 
 /// Rewrites the lineage object on the leader if etcd's member list has changed, or the owner mark is from an older
 /// gossip key.
+///
+/// A later restore must prove the listed members lost, so the list has to stay current. An object that was deleted or
+/// rolled back in the backup store is rewritten from this node's saved copy.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     if !world.leads() || !world.policy.has_store {
@@ -29,7 +32,7 @@ pub fn consider(world: &World) -> Verdict {
 
     let Some((stored, version)) = world.stored_lineage() else { return rewrite(world) };
     let store_polled_at = world.store.as_ref().map(|seen| seen.at);
-    let is_store_behind = world.lineage().is_some_and(|known| known.is_newer_than(stored));
+    let is_store_behind = world.lineage().is_some_and(|saved| saved.is_newer_than(stored));
     if is_store_behind {
         // Just after another node's write, this node's last poll is merely stale, so the object is not rewritten yet.
         let is_rolled_back = store_polled_at.is_some_and(|at| at.since(world.lineage_since) >= VISIBILITY_DELAY);
@@ -41,9 +44,9 @@ pub fn consider(world: &World) -> Verdict {
         return Verdict::Idle;
     }
 
-    let current = member_list::build(world, members);
+    let current_members = member_list::build(world, members);
     let is_mark_outdated = world.store_view().is_some_and(|view| view.former_mark);
-    if member_list::is_same(&current, &stored.members) && !is_mark_outdated {
+    if member_list::is_same(&current_members, &stored.members) && !is_mark_outdated {
         return Verdict::Idle;
     }
 
@@ -54,7 +57,7 @@ pub fn consider(world: &World) -> Verdict {
     }
 
     let (nonce, _) = nonces(world);
-    let lineage = Lineage { members: current, ..stored.next(Nonce(nonce)) };
+    let lineage = Lineage { members: current_members, ..stored.next(Nonce(nonce)) };
     Verdict::Act(Action::WriteLineage { replaces: Some(version.clone()), lineage: Box::new(lineage) })
 }
 

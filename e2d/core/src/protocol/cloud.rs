@@ -31,8 +31,13 @@ pub struct Listing {
 }
 
 impl World {
-    /// Applies the result of a query for [`safety::suspect_instances`].
+    /// Records EC2's reply about the instances of unreachable members ([`safety::suspect_instances`]).
+    ///
+    /// Each queried instance either counts as terminated, or is entered in `cloud.unproved` with the reason why it does
+    /// not. A failed or untrusted query records its error and leaves `cloud.unproved` empty.
     pub fn observe_instances(&mut self, result: Result<Listing, String>) {
+        // The previous results say since when an instance has been unlisted. A long gap or a failure restarts that
+        // timer.
         let mut previous = std::mem::take(&mut self.cloud.unproved);
         if self.now.since(self.cloud.listed_at) > MAX_QUERY_GAP {
             previous.clear();
@@ -40,8 +45,8 @@ impl World {
 
         // Trust a listing only if it shows this node's own instance.
         let result = result.and_then(|listing| {
-            let own = self.me.instance.as_ref().and_then(|own| listing.states.get(own));
-            if own == Some(&InstanceState::Running) {
+            let own_state = self.me.instance.as_ref().and_then(|id| listing.states.get(id));
+            if own_state == Some(&InstanceState::Running) {
                 return Ok(listing);
             }
             Err("this node's own instance is not listed as running: it is too new, or the credentials are for another \
@@ -60,12 +65,13 @@ impl World {
 
         let mut terminated = Vec::new();
         for id in listing.asked {
-            let unproved = match listing.states.get(&id) {
+            let doubt = match listing.states.get(&id) {
                 Some(InstanceState::Terminated) => None,
                 Some(state) => Some(Unproved::Listed(state.clone())),
+                // EC2 omits long-terminated instances, but also new ones and those of other accounts or regions.
                 None => self.check_absence(&id, previous.get(&id)),
             };
-            if let Some(why) = unproved {
+            if let Some(why) = doubt {
                 self.cloud.unproved.insert(id, why);
             } else {
                 terminated.push(id);
@@ -120,6 +126,9 @@ pub fn waits(world: &World) -> Vec<(Code, String)> {
 }
 
 /// Explains why a member's instance `id` is not proved terminated, and what the operator can do.
+///
+/// Returns a reason code and the rest of a sentence that begins with the instance, or `None` if there is no lookup
+/// result for it yet.
 fn describe(world: &World, id: &str, member: &StoredMember) -> Option<(Code, String)> {
     if let Some(error) = &world.cloud.error {
         return Some((Code::InstanceLookupFailed, format!("cannot be checked: {error}")));

@@ -46,10 +46,13 @@ impl World {
             store_since: now,
         });
 
+        // A new boot ID means a new e2d process, so the state that the old one gossiped no longer applies.
         let has_restarted = peer.boot != boot;
         if has_restarted {
             peer.word = None;
         }
+
+        // Decisions wait for a peer to be stable. A restart or a change of liveness restarts those timers.
         if has_restarted || peer.alive != alive {
             peer.steady_since = now;
             peer.store_since = now;

@@ -101,6 +101,9 @@ pub fn unhealthy_instances(world: &World) -> Vec<&str> {
 }
 
 /// Returns why this node should keep running despite its termination notice; `None` if it should stop now.
+///
+/// Auto Scaling may terminate several instances at once. Voters therefore stop one at a time, each when enough others
+/// are healthy to keep quorum (S4), but never later than the notice allows.
 #[must_use]
 pub fn delay(world: &World) -> Option<Delay> {
     let notice = world.terminating?;
@@ -116,7 +119,7 @@ pub fn delay(world: &World) -> Option<Delay> {
 
     let is_voter = |node: NodeId| health::voters(world).any(|member| member.node == Some(node));
 
-    // Quorum can also depend on a voter whose etcd is starting, restarting or cut off.
+    // Only voters delay. That includes one whose etcd is starting, restarting or cut off, as quorum can depend on it.
     let is_live = world.lineage().is_some_and(|lineage| lineage.state == LineageState::Live);
     let has_member = matches!(world.state.phase, Phase::Founding | Phase::Joining | Phase::Member);
     let is_needed = is_needed_for_quorum(world);
@@ -125,20 +128,25 @@ pub fn delay(world: &World) -> Option<Delay> {
         return None;
     }
 
+    // The last writes can be backed up as deltas only once the epoch has a snapshot.
     if lacks_snapshot(world) && elapsed < FIRST_SNAPSHOT_TIMEOUT {
         return Some(Delay::FirstSnapshot);
     }
 
-    let has_successor = world.peer_states().any(|(node, peer_state)| {
+    // Waiting helps only if the cluster carries on: a spare node can take over, or one may still boot.
+    let has_spare_node = world.peer_states().any(|(node, peer_state)| {
         peer_state.departure == Departure::Staying
             && !is_voter(node)
             && !roster::is_drained(world, node, &peer_state.former)
     });
     // When the group scales to zero, no voter stays and there is no quorum to keep.
-    let has_survivor = departures(world).any(|departure| departure == Departure::Staying);
-    let may_wait = elapsed < REPLACEMENT_TIMEOUT;
-    let has_reason_to_wait =
-        if world.serves() { has_successor || (has_survivor && may_wait) } else { is_needed && may_wait };
+    let has_staying_voter = departures(world).any(|departure| departure == Departure::Staying);
+    let replacement_may_boot = elapsed < REPLACEMENT_TIMEOUT;
+    let has_reason_to_wait = if world.serves() {
+        has_spare_node || (has_staying_voter && replacement_may_boot)
+    } else {
+        is_needed && replacement_may_boot
+    };
     if !has_reason_to_wait || health::expected_voters(world) == 1 {
         return None;
     }
@@ -158,7 +166,7 @@ pub fn delay(world: &World) -> Option<Delay> {
         return Some(Delay::Turn(node));
     }
 
-    if enough_voters_remain(world, has_successor) { None } else { Some(Delay::Replacement) }
+    if enough_voters_remain(world, has_spare_node) { None } else { Some(Delay::Replacement) }
 }
 
 /// Returns whether enough other voters are healthy for this one to stop: all of them if it has a successor.

@@ -50,7 +50,16 @@ pub struct Duty {
     successor_kernels: BTreeMap<NodeId, Fingerprint>,
 }
 
-/// Returns this node's role in the challenge protocol; `None` if it need not poll the liveness record.
+/// Describes what this node does each time it polls the liveness record, an object in the backup store.
+///
+/// A new machine at a member's address suggests that the member is gone, but it may still run in another network. The
+/// record lets nodes ask before they restore the cluster. A node can have either role, or both:
+///
+/// * A member of the current epoch *answers* challenges that name it, to show that it still runs.
+/// * A node that sees no quorum *challenges* the unreachable members whose only proof of loss is such a new machine.
+///
+/// Returns `None` if this node need not poll: it has neither role, is shutting down, has no backup store or node ID, or
+/// knows no epoch that is live or pausing.
 #[must_use]
 pub fn duty(world: &World) -> Option<Duty> {
     let lineage = world.lineage()?;
@@ -58,20 +67,23 @@ pub fn duty(world: &World) -> Option<Duty> {
         return None;
     }
 
-    // A member of this epoch answers challenges, unless it is retired or its disk may be a copy.
+    // A disk that is not at its member's address may be a copy, and must not answer for the original.
     let membership = world.state.place.filter(|membership| membership.claim == lineage.claim.nonce);
-    let answers = world.state.phase != Phase::Abandoned
-        && membership.is_some_and(|membership| membership::moved_from(world, &membership).is_none());
+    let is_member_at_own_address =
+        membership.is_some_and(|membership| membership::moved_from(world, &membership).is_none());
+    let is_retired = world.state.phase == Phase::Abandoned;
+    let answers_challenges = is_member_at_own_address && !is_retired;
 
-    let replaced = challenge::suspects(world, lineage);
-    let suspects: BTreeSet<NodeId> = replaced.iter().filter_map(|member| member.node).collect();
+    let replaced_members = challenge::suspects(world, lineage);
+    let suspects: BTreeSet<NodeId> = replaced_members.iter().filter_map(|member| member.node).collect();
     let is_challenger = !suspects.is_empty();
-    if !answers && !is_challenger {
+    if !answers_challenges && !is_challenger {
         return None;
     }
 
+    // Poll faster while this node's challenge is undecided, because a restore waits for the result.
     let awaits_answers = is_challenger && is_pending(world, &[]);
-    let every = if awaits_answers { CHALLENGER_POLL_INTERVAL } else { MEMBER_POLL_INTERVAL };
+    let poll_interval = if awaits_answers { CHALLENGER_POLL_INTERVAL } else { MEMBER_POLL_INTERVAL };
 
     // Prefer the saved cluster ID, because deriving it from the lineage takes several hashes.
     let cluster = match membership {
@@ -79,24 +91,27 @@ pub fn duty(world: &World) -> Option<Duty> {
         None => lineage.cluster_id(),
     };
 
-    // Any change to the `Duty` triggers a poll, so a member's `Duty` must not change with every delta.
+    // A challenger needs the last backed-up revision to tell whether a recorded shutdown is outdated. Other nodes leave
+    // it at zero: any change to the `Duty` triggers a poll, and this value changes with every delta.
     let backed_up = match &world.store {
         Some(seen) if is_challenger => challenge::backed_up(&seen.value, lineage).unwrap_or_default(),
         _ => Revision::default(),
     };
 
+    // Members record their kernel's boot ID. If the node now at a suspect's address has the same one, it is the same
+    // machine, so the suspect cannot be running elsewhere.
     let kernel_boot = world.extension().local.kernel_boot;
     let successor_kernels =
-        replaced.iter().filter_map(|member| member.node.zip(safety::successor_kernel(world, member))).collect();
+        replaced_members.iter().filter_map(|member| member.node.zip(safety::successor_kernel(world, member))).collect();
 
     Some(Duty {
         epoch: lineage.epoch,
         cluster,
         node: world.node()?,
-        answers,
+        answers: answers_challenges,
         suspects,
         backed_up,
-        every,
+        every: poll_interval,
         kernel_boot,
         successor_kernels,
     })
@@ -115,24 +130,32 @@ fn can_be_challenged(lineage: &Lineage) -> bool {
 }
 
 impl Duty {
-    /// Returns the liveness record with this node's answers and challenge added; `None` if `stored` needs no change.
+    /// Applies this node's changes to `stored`, the liveness record that it has just read from the backup store.
+    ///
+    /// A member marks itself as running, and answers every challenge that names it. A node that suspects members of
+    /// being gone challenges them to answer. Returns the record to write back, or `None` if nothing changed.
     #[must_use]
     pub fn update(&self, stored: &LivenessRecord) -> Option<LivenessRecord> {
         let mut record = stored.clone();
 
         if self.answers {
+            // This member is running, so any shutdown that it recorded earlier no longer applies.
             record.shutdowns.remove(&self.node);
             for challenge in record.challenges.iter_mut().filter(|challenge| challenge.suspects.contains(&self.node)) {
                 challenge.answered.insert(self.node);
             }
 
-            // The current members add their boot IDs again at their next poll.
+            // Bound the record's size. The current members add their boot IDs again at their next poll.
             if record.kernel_boots.len() > MAX_ENTRIES {
                 record.kernel_boots.clear();
             }
-            record.kernel_boots.extend(self.kernel_boot.map(|boot| (self.node, boot)));
+            if let Some(boot_id) = self.kernel_boot {
+                record.kernel_boots.insert(self.node, boot_id);
+            }
         }
 
+        // A suspect cannot be running elsewhere if it recorded a graceful shutdown, or if it last ran on the very
+        // machine (same kernel boot) that now hosts its replacement.
         let is_known_stopped = |node: &NodeId| {
             record.has_shut_down(*node, self.backed_up)
                 || record.ran_under(*node, self.successor_kernels.get(node).copied())
@@ -140,7 +163,7 @@ impl Duty {
         let needs_challenge = !self.suspects.iter().all(is_known_stopped);
         if needs_challenge {
             match record.challenges.iter_mut().find(|challenge| challenge.by == self.node) {
-                Some(own) => own.suspects.extend(&self.suspects),
+                Some(own_challenge) => own_challenge.suspects.extend(&self.suspects),
                 None => record.challenges.push(Challenge {
                     by: self.node,
                     suspects: self.suspects.clone(),
@@ -148,6 +171,7 @@ impl Duty {
                 }),
             }
 
+            // The oldest challenges are dropped first.
             let excess = record.challenges.len().saturating_sub(MAX_ENTRIES);
             record.challenges.drain(..excess);
         }

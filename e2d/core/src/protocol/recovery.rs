@@ -23,6 +23,9 @@ pub struct Recovery {
 
 /// Returns the recovery request to suggest; `None` if the cluster serves, recovers automatically, or cannot be
 /// recovered from this node.
+///
+/// `e2d status` shows it to the operator during an outage. It follows from what this node is waiting for, which is the
+/// first line of the planner's `report`.
 #[must_use]
 pub fn suggest(world: &World, report: &Report) -> Option<Recovery> {
     let serves = world.serves() || world.peer_states().any(|(_, peer_state)| peer_state.serves());
@@ -39,10 +42,13 @@ pub fn suggest(world: &World, report: &Report) -> Option<Recovery> {
     let mut lost: Vec<MemberId> = unconfirmed.map(|member| member.member).collect();
 
     match wait {
+        // A surviving disk contradicts the backups. Suggest the revision that the backups reach, if any.
         Reason::BackupsConflict { left: restorable, .. } => {
             return restorable.map(|revision| Recovery { lost: vec![], revision: Some(revision) });
         }
+        // The cluster is, or may be, running elsewhere.
         Reason::FencedWithWrites { .. } | Reason::ChallengePending { .. } | Reason::ClusterAlive { .. } => return None,
+        // Suggest the revision that the undamaged backups reach. Only a live epoch needs members declared lost.
         Reason::SnapshotDamaged { left: restorable, .. } => {
             if !is_live {
                 lost.clear();
@@ -55,6 +61,7 @@ pub fn suggest(world: &World, report: &Report) -> Option<Recovery> {
             let own = world.node().and_then(|node| lineage.stored_member(node));
             lost.extend(own.map(|own| own.member));
         }
+        // These two waits, and any other in a live epoch without quorum, get the default suggestion below.
         Reason::NotProvedGone(_) | Reason::ArchiveIsAhead { .. } => {}
         _ if is_live && lacks_quorum(world, lineage) => {}
         _ => return None,

@@ -88,8 +88,12 @@ pub struct DeltaEntry {
 }
 
 /// Returns the snapshots that may be deleted. All given snapshots must belong to one lineage.
+///
+/// `rules` thin snapshots out by their age at `now` (Unix seconds). Clocks can be wrong, so those that a restore may
+/// need are selected by epoch and revision, and kept at any age (S14).
 #[must_use]
 pub fn expired_snapshots(snapshots: &[SnapshotEntry], lineage: &Lineage, now: i64, rules: &Rules) -> Vec<SnapshotId> {
+    // Only a few recent unverified snapshots are kept, so that failing verification cannot fill the store.
     let mut excess = excess_unverified(snapshots, lineage.epoch);
 
     // Until the current epoch has a snapshot to restore from, only its own excess snapshots expire.
@@ -98,33 +102,36 @@ pub fn expired_snapshots(snapshots: &[SnapshotEntry], lineage: &Lineage, now: i6
         return excess.into_iter().collect();
     }
 
-    let floor = floor(snapshots);
+    // Always keep the latest few verified snapshots, those that the lineage object names, and those of later epochs.
+    let oldest_protected = floor(snapshots);
     let referenced = references(lineage);
     let must_stay = |snapshot: &SnapshotEntry| {
         let is_referenced = referenced.iter().any(|reference| reference.id == snapshot.id);
-        let is_among_newest = position(snapshot) >= floor && !excess.contains(&snapshot.id);
+        let is_among_newest = position(snapshot) >= oldest_protected && !excess.contains(&snapshot.id);
         is_referenced || is_among_newest || snapshot.epoch > lineage.epoch
     };
 
     // Keep one snapshot per tier and time bucket: a verified one if possible, then the newest.
-    let mut best: BTreeMap<(usize, i64), (bool, i64, SnapshotId)> = BTreeMap::new();
+    let mut best_in_bucket: BTreeMap<(usize, i64), (bool, i64, SnapshotId)> = BTreeMap::new();
     for snapshot in snapshots.iter().filter(|snapshot| !snapshot.unusable) {
         if let Slot::KeepOne { tier, bucket } = slot(snapshot, now, rules) {
             let rank = (snapshot.verified, snapshot.taken_at, snapshot.id);
-            let best_rank = best.entry((tier, bucket)).or_insert(rank);
+            let best_rank = best_in_bucket.entry((tier, bucket)).or_insert(rank);
             *best_rank = rank.max(*best_rank);
         }
     }
-    let is_retained = |snapshot: &SnapshotEntry| match slot(snapshot, now, rules) {
+    let is_kept_by_rules = |snapshot: &SnapshotEntry| match slot(snapshot, now, rules) {
         Slot::KeepAll => true,
-        Slot::KeepOne { tier, bucket } => best.get(&(tier, bucket)).is_some_and(|(.., id)| *id == snapshot.id),
+        Slot::KeepOne { tier, bucket } => {
+            best_in_bucket.get(&(tier, bucket)).is_some_and(|(.., id)| *id == snapshot.id)
+        }
         Slot::TooOld => false,
     };
 
     snapshots
         .iter()
         .filter(|snapshot| !must_stay(snapshot))
-        .filter(|snapshot| excess.contains(&snapshot.id) || !is_retained(snapshot))
+        .filter(|snapshot| excess.contains(&snapshot.id) || !is_kept_by_rules(snapshot))
         .map(|snapshot| snapshot.id)
         .collect()
 }

@@ -38,8 +38,10 @@ impl StartupCheck {
     }
 }
 
-/// Answers a peer's startup check. The returned state must be persisted before the answer is sent, so that a reused
-/// start counter is detected.
+/// Answers a peer that is about to start etcd, and asks whether it was removed, fenced or rolled back.
+///
+/// Returns the reply, and this node's cluster state with the peer's new start counter. That state must be persisted
+/// before the reply is sent, so that a rolled-back disk which reuses the counter is detected.
 #[must_use]
 pub fn answer_request(world: &World, request: &StartupRequest) -> (StartupReply, SavedClusterState) {
     let mut saved = world.recall.clone();
@@ -64,9 +66,13 @@ pub fn answer_request(world: &World, request: &StartupRequest) -> (StartupReply,
             seq: lineage.seq,
             state: lineage.state,
         }),
+        // Only a member list that was read after the requester announced its member ID proves a removal.
         removed: serves && is_current(world, request) && !is_listed(theirs.member),
+        // Whether the cluster has quorum without the requester, which could then discard its data and resync.
         serves: serves && commits_without(world, theirs.member),
+        // The requester compares this with its disk to detect a rollback.
         heard: previous_position,
+        // A moved disk may be a stale copy, so its reply does not count towards the requester's majority.
         away: own_disk_has_moved,
         index: if is_same_cluster { log_index(world) } else { 0 },
     };
@@ -135,7 +141,11 @@ pub enum StartupOutcome {
     },
 }
 
-/// Evaluates the answers against the `term` and `index` of the local raft log.
+/// Decides from the peers' replies whether etcd may start on the local data, whose raft log is at `term` and `index`.
+///
+/// One objection is enough. In order of priority: this member was removed; its disk was rolled back and a quorum exists
+/// to resync from (`reseeded`); a newer epoch exists; its disk was rolled back and no such quorum exists. Without an
+/// objection, the result depends on whether enough voters have replied.
 #[must_use]
 pub fn evaluate(world: &World, membership: &Membership, term: u64, index: u64, check: &StartupCheck) -> StartupOutcome {
     let answers = || check.answers.iter().filter(|(_, peer_reply)| peer_reply.start == check.start);
@@ -148,6 +158,7 @@ pub fn evaluate(world: &World, membership: &Membership, term: u64, index: u64, c
         return StartupOutcome::Removed { witness: responder };
     }
 
+    // The disk was rolled back if a peer remembers a later start or raft position of this node than the disk has.
     let can_resync = check.fresh(world).any(|(_, peer_reply)| peer_reply.serves);
     let rollback = answers().find_map(|(&responder, peer_reply)| {
         let heard = peer_reply.heard?;

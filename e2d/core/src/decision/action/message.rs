@@ -74,6 +74,8 @@ impl fmt::Display for Action {
     }
 }
 
+/// Describes the action that saves `state` to the local disk. Retiring the node ID, voting and committing to an epoch
+/// have their own messages. Any other write shows the node's role, with its epoch and start counter if it has them.
 fn describe_state(f: &mut fmt::Formatter<'_>, state: &State) -> fmt::Result {
     let role = match (state.phase, state.vows.last()) {
         (Phase::Abandoned, _) => {
@@ -96,12 +98,16 @@ fn describe_state(f: &mut fmt::Formatter<'_>, state: &State) -> fmt::Result {
     };
 
     write!(f, "save node state: {role}")?;
+
+    // Epoch 0 is the placeholder of an adopted cluster that has no lineage object yet.
     if let Some(membership) = state.place.filter(|membership| membership.epoch != Epoch(0)) {
         write!(f, " of epoch {}", membership.epoch)?;
     }
     if state.start > 0 { write!(f, ", start {}", state.start) } else { Ok(()) }
 }
 
+/// Describes the action that writes `lineage` to the backup store. It shows the first of these that the object has: the
+/// claim of a new epoch; a pause, restore or recovery request; an etcd upgrade; or the members and any resize.
 fn describe_lineage_write(f: &mut fmt::Formatter<'_>, lineage: &Lineage) -> fmt::Result {
     let Lineage { epoch, state, seq, claim, members, .. } = lineage;
 

@@ -30,19 +30,24 @@ impl Comparison {
         self.peers.get(&node)
     }
 
-    /// Compares each voter's hash once per round. Returns how many peers match the majority, and how many members
-    /// differ from it. The majority is counted over all `voters`, including those without e2d.
-    pub(super) fn compare(&mut self, own: MemberId, others: &[(MemberId, NodeId)], voters: usize) -> (u64, u64) {
+    /// Compares the voters' keyspace hashes with the majority's, and updates each member's count of consecutive
+    /// mismatches. It may be called again as more hashes arrive, but counts each member only once per round.
+    ///
+    /// Returns `(peers that match, members that differ)` among those newly counted; only the second includes this node.
+    /// Both are zero while no hash has a majority of all `voters`, including those without e2d.
+    pub(super) fn compare(&mut self, own_member: MemberId, others: &[(MemberId, NodeId)], voters: usize) -> (u64, u64) {
         let Some(mine) = &self.mine else { return (0, 0) };
         let round = mine.round;
 
         let received = others.iter().filter_map(|(member, node)| Some((*member, self.peers.get(node)?)));
         let comparable =
             received.filter(|(_, report)| report.is_comparable(mine)).map(|(member, report)| (member, report.hash));
-        let hashes: Vec<(MemberId, u32)> = std::iter::once((own, mine.hash)).chain(comparable).collect();
+        let hashes: Vec<(MemberId, u32)> = std::iter::once((own_member, mine.hash)).chain(comparable).collect();
 
-        let is_majority = |hash: u32| quorum::reached(hashes.iter().filter(|(_, held)| *held == hash).count(), voters);
+        let is_majority =
+            |hash: u32| quorum::reached(hashes.iter().filter(|(_, other)| *other == hash).count(), voters);
         let Some(majority) = hashes.iter().map(|(_, hash)| *hash).find(|hash| is_majority(*hash)) else {
+            // If every voter has reported and there is still no majority, count this round as split, once.
             let all_reported = hashes.len() == voters;
             if all_reported && self.last_split_round != round {
                 self.split_rounds = self.split_rounds.saturating_add(1);
@@ -53,7 +58,7 @@ impl Comparison {
         self.split_rounds = 0;
 
         // Forget the mismatches of members that have left.
-        self.mismatches.retain(|member, _| *member == own || others.iter().any(|(listed, _)| listed == member));
+        self.mismatches.retain(|member, _| *member == own_member || others.iter().any(|(listed, _)| listed == member));
 
         let mut equal = 0;
         let mut different = 0;
@@ -64,7 +69,9 @@ impl Comparison {
             }
 
             if *hash == majority {
-                equal += u64::from(*member != own);
+                if *member != own_member {
+                    equal += 1;
+                }
                 self.mismatches.remove(member);
             } else {
                 different += 1;

@@ -21,7 +21,8 @@ const CHEAP_REPLAY_BYTES: u64 = 256 << 20;
 /// The most snapshots that replay cost can trigger in one snapshot interval.
 const MAX_PER_INTERVAL: u32 = 12;
 
-/// Returns whether this node should take a snapshot now, unless backups are suspended.
+/// Returns whether this node writes the backups and should take a snapshot now: one is scheduled, or the existing
+/// backups are incomplete. The caller checks whether backups are suspended.
 pub(crate) fn is_snapshot_due(world: &World) -> bool {
     if !is_writer(world) {
         return false;
@@ -51,10 +52,13 @@ pub(crate) fn is_snapshot_due(world: &World) -> bool {
             let interval_has_passed = world.now.since(last.at) >= snapshot_interval(world);
             interval_has_passed && status.revision > last.value
         }
+        // With no snapshot of its own to time the interval from, any write since the stored snapshot is enough.
         (None, Some(revision)) => status.revision > revision,
+        // The epoch has no snapshot yet.
         (None, None) => true,
     };
 
+    // Deltas cannot bridge a gap in their chain, carry etcd's users and roles, or replace lost backups.
     is_scheduled || has_delta_gap(world, newest) || has_auth_changed(world, view, &membership) || needs_repair(world)
 }
 

@@ -25,9 +25,14 @@ pub(crate) fn suspects<'a>(world: &World, lineage: &'a Lineage) -> Vec<&'a Store
     lineage.members.iter().filter(is_suspect).collect()
 }
 
-/// Checks that no member whose address a new machine has taken is still running elsewhere, unless it is declared
-/// `lost`. Returns the evidence for the claim.
+/// Checks that no *suspect* is still running in another network. A suspect is an unreachable member whose only proof of
+/// loss is a new machine at its address, and that the operator has not declared `lost`. This node *challenges* suspects
+/// to answer in the liveness record, an object in the backup store.
+///
+/// `Ok` means that the epoch may be ended, with a line of evidence if a shutdown record or a timeout decided it. `Err`
+/// means that the old cluster is alive, the record cannot be read, or the result is still pending.
 pub(crate) fn confirm(world: &World, lineage: &Lineage, lost: &[MemberId]) -> Result<Option<String>, Reason> {
+    // A suspect has already answered, or the old cluster keeps writing deltas.
     if let Some(reason) = refutation(world, lineage, lost) {
         return Err(reason);
     }

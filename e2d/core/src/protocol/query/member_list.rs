@@ -58,35 +58,40 @@ pub(crate) fn storeless_update(world: &World) -> Option<Lineage> {
     Some(Lineage { members: list, ..lineage.next(Nonce(nonce)) })
 }
 
-/// Returns a member's machine: as reported while its etcd runs, otherwise as stored. Keeping the stored value reveals a
-/// missing mount or a replaced disk.
+/// Returns where a member runs, for the stored member list. Only the peer URL, instance, machine ID and mount flag of
+/// the result matter; the caller fills in the rest.
+///
+/// `before` is the member's previous entry, and `reported` is what its node gossips. Gossip overrides a recorded
+/// machine only while the node runs this member's etcd. Keeping the old value reveals a missing mount or a replaced
+/// disk.
 fn location(
     world: &World,
     member: &Member,
     before: Option<&StoredMember>,
     reported: Option<&NodeState>,
-    own: bool,
+    is_local: bool,
 ) -> StoredMember {
-    // A newly started e2d does not know its instance ID yet.
+    // A newly started e2d does not know its instance ID yet, so the stored one is kept if the machine is the same.
     let stored_instance = |machine: &String| {
         let same_machine = before.filter(|before| before.machine.as_ref() == Some(machine))?;
         same_machine.instance.as_ref()
     };
-    let at = |peer_url: &String, instance: Option<&String>, machine: Option<&String>, mounted: bool| StoredMember {
-        node: None,
-        member: member.id,
-        peer_url: peer_url.clone(),
-        instance: instance.or(machine.and_then(stored_instance)).cloned(),
-        machine: machine.cloned(),
-        launch: None,
-        mounted,
-        learner: false,
-        started: false,
-    };
+    let entry_at =
+        |peer_url: &String, instance: Option<&String>, machine: Option<&String>, mounted: bool| StoredMember {
+            node: None,
+            member: member.id,
+            peer_url: peer_url.clone(),
+            instance: instance.or(machine.and_then(stored_instance)).cloned(),
+            machine: machine.cloned(),
+            launch: None,
+            mounted,
+            learner: false,
+            started: false,
+        };
 
     let me = &world.me;
-    if own {
-        return at(&me.peer_url, me.instance.as_ref(), Some(&me.machine), me.mounted);
+    if is_local {
+        return entry_at(&me.peer_url, me.instance.as_ref(), Some(&me.machine), me.mounted);
     }
 
     let runs_member = |peer_state: &NodeState| {
@@ -97,11 +102,12 @@ fn location(
 
     match (reported, recorded) {
         (Some(state), _) if runs_member(state) => {
-            at(&state.peer_url, state.instance.as_ref(), Some(&state.machine), state.mounted)
+            entry_at(&state.peer_url, state.instance.as_ref(), Some(&state.machine), state.mounted)
         }
         (_, Some(recorded)) => recorded.clone(),
-        (Some(state), None) => at(&member.peer_url, state.instance.as_ref(), Some(&state.machine), state.mounted),
-        (None, None) => before.cloned().unwrap_or_else(|| at(&member.peer_url, None, None, false)),
+        // No machine was recorded yet, so use the reported one, with the peer URL that etcd lists.
+        (Some(state), None) => entry_at(&member.peer_url, state.instance.as_ref(), Some(&state.machine), state.mounted),
+        (None, None) => before.cloned().unwrap_or_else(|| entry_at(&member.peer_url, None, None, false)),
     }
 }
 

@@ -21,8 +21,10 @@ pub struct KnownVoters {
     pub needed: usize,
 }
 
-/// Returns the last known voters: the initial members while the epoch forms, then the newer of etcd's list and the
-/// stored one.
+/// Returns which nodes this member must ask before it starts etcd, and how many answers it needs, including its own.
+///
+/// These are the last known voters: the initial members while the epoch forms, then the newer of etcd's list as saved
+/// on disk and the list in the lineage object.
 ///
 /// A joining member counts as an extra voter, so that its own answer is never enough. It queries the members in its
 /// invitation, because the stored list lags during a store outage.
@@ -65,7 +67,9 @@ pub fn known_voters(world: &World, membership: &Membership) -> KnownVoters {
         let reported = world
             .peer_states()
             .find(|(node, peer_state)| peer_state.place.is_some_and(is_member) && !nodes.contains(node));
-        nodes.extend(reported.map(|(node, _)| node));
+        if let Some((node, _)) = reported {
+            nodes.push(node);
+        }
     }
 
     KnownVoters { nodes, voters, needed }

@@ -44,6 +44,8 @@ pub fn own_state(world: &World) -> NodeState {
         (false, true) => RunHistory::Ran,
         (false, false) => RunHistory::NeverRan,
     };
+
+    // After a termination notice, a node is queued until it begins to shut down.
     let departure = match world.terminating {
         None => Departure::Staying,
         Some(_) if world.stopping => Departure::Stopping,
@@ -63,7 +65,9 @@ pub fn own_state(world: &World) -> NodeState {
         place: world.state.place,
         start: world.state.start,
         seal: world.state.seal,
+        // A directory that has not been inspected yet counts as having data.
         has_data: !matches!(world.data, Some(DataDir::Empty)),
+        // The latest bootstrap vote, and the member sets of all votes, which constrain later proposals.
         vow: world.state.vows.last().cloned(),
         bound: world.state.vows.iter().map(|vote| vote.founders.clone()).collect(),
         known: known_lineage,
@@ -77,6 +81,7 @@ pub fn own_state(world: &World) -> NodeState {
         past: run_history,
         log: log(world),
         space: world.space(),
+        // Whether this node is taking a snapshot.
         archives: world.upkeep.archives,
         launch: world.me.launch.clone(),
         departure,

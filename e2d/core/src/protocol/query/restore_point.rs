@@ -187,7 +187,8 @@ struct Candidate<'a> {
     unverified: Option<SnapshotId>,
 }
 
-/// Returns the verified snapshot that reaches furthest, or an unverified one if none is verified (S3, S15).
+/// Chooses the backup to restore: the verified snapshot whose deltas reach the latest revision, or an unverified one if
+/// none is verified (S3, S15). Returns `None` without a usable snapshot or a current listing of the store.
 ///
 /// Backups of an earlier epoch count only up to the point that its successor was restored from, because a fenced node
 /// may have kept writing (S16). Other lineages never count.
@@ -209,6 +210,7 @@ fn newest<'a>(world: &'a World, lineage: &Lineage) -> Option<Candidate<'a>> {
         return Some(Candidate { archive: newest, revision: reach(newest), warning: Some(warning), unverified: None });
     };
 
+    // If an unverified snapshot would restore more, name it too, so that the caller can try to verify it first.
     let mut candidate = Candidate { archive: verified, revision: reach(verified), warning: None, unverified: None };
     let skips_newer = (verified.epoch, candidate.revision) < (newest.epoch, reach(newest));
     if skips_newer {

@@ -101,13 +101,16 @@ pub(crate) fn voters(world: &World) -> Result<Vec<Voter>, Condition> {
     members.iter().map(|of| voter(world, of).map_err(|why| blocked(format!("{} {why}", name(of))))).collect()
 }
 
-/// Returns a member as a healthy voter, or why it is not one.
+/// Checks that a member is a healthy, stable voter, as a rolling upgrade requires before each restart. Returns its
+/// state and etcd version. The error completes a sentence that begins with the member's name.
 fn voter(world: &World, member: &Member) -> Result<Voter, &'static str> {
     if member.learner {
         return Err("is still a learner");
     }
 
     let node = member.node().ok_or("is not managed by e2d")?;
+
+    // The local member's state is known directly; any other comes from gossip.
     let (state, stable_since) = match world.etcd.process {
         Process::Running { since, .. } if Some(node) == world.node() => (node_state::own_state(world), since),
         _ => {
@@ -135,7 +138,11 @@ fn voter(world: &World, member: &Member) -> Result<Voter, &'static str> {
     }
 }
 
-/// Returns the next stage, or what blocks it.
+/// Returns the next stage of a rolling etcd upgrade or downgrade, or what blocks it.
+///
+/// The order is: take a snapshot to fall back on, prepare etcd for the version change, restart the members one at a
+/// time, and finish. `Stage::Store` asks the leader to save progress in the lineage object. `rollout.reverting` means
+/// that an operator aborted the rollout, so that `target` is the original version.
 pub(crate) fn stage(world: &World, target: &Target, rollout: &Rollout) -> Result<Stage, Condition> {
     if let Some(failure) = rollout.halted.clone().or_else(|| failure(world, target, rollout)) {
         return Err(Condition::new(Code::UpgradeHalted, failure));
@@ -144,6 +151,7 @@ pub(crate) fn stage(world: &World, target: &Target, rollout: &Rollout) -> Result
         return Err(Condition::new(Code::HoldActive, format!("a hold suspends the upgrade: {}", hold.reason)));
     }
 
+    // All members must be healthy. One that is down for its own restart is reported as progress, not as a fault.
     let voters = voters(world).map_err(|blocked| restarting(world, rollout).unwrap_or(blocked))?;
     let version = target.version;
     if voters.iter().all(|voter| voter.server.release == version) {
@@ -153,7 +161,7 @@ pub(crate) fn stage(world: &World, target: &Target, rollout: &Rollout) -> Result
     let is_newer = |minor: Option<u16>| minor > Some(version.minor);
     let cluster_is_newer = voters.iter().all(|voter| is_newer(voter.server.cluster));
     if rollout.reverting && cluster_is_newer {
-        // The abort came too late: etcd has raised the cluster version.
+        // The abort came too late: etcd has raised the cluster version. Resume the original upgrade.
         return Ok(Stage::Store(target.reversed(rollout)));
     }
 
@@ -167,6 +175,7 @@ pub(crate) fn stage(world: &World, target: &Target, rollout: &Rollout) -> Result
         });
     }
 
+    // etcd 3.7 panics on old v2 entries in the WAL, so first write enough entries to force a raft snapshot.
     let entries = entries_to_snapshot(world, version, rollout);
     if entries > 0 {
         return Ok(Stage::AdvanceLog(entries));

@@ -42,8 +42,9 @@ fn state_of<'a>(world: &'a World, member: &Member) -> Option<&'a NodeState> {
     world.peers.get(&member.node()?).filter(|peer| peer.alive)?.word.as_ref()
 }
 
-/// Plans a defragmentation if quorum survives it. With `transfer_leadership`, the leader first transfers leadership if
-/// it can.
+/// Plans the defragmentation of `member`, or returns why it must wait. Runs on the leader.
+///
+/// With `transfer_leadership`, a leader that defragments itself first hands over to another voter, if one is suitable.
 pub(crate) fn defragment(
     world: &World,
     members: &[Member],
@@ -57,13 +58,14 @@ pub(crate) fn defragment(
         return Err(Reason::LineageStands { epoch: lineage.epoch, state: lineage.state });
     }
 
-    let is_own = Some(member.id) == own_member(world);
-    let is_only_member = is_own && members.len() <= 1;
+    // A member does not serve while it defragments, so the others must keep quorum. A single member has no choice.
+    let is_local = Some(member.id) == own_member(world);
+    let is_only_member = is_local && members.len() <= 1;
     if !is_only_member {
         check_quorum_without(world, members, member)?;
     }
 
-    let (url, is_snapshotting) = if is_own {
+    let (url, is_snapshotting) = if is_local {
         (world.me.client_url.clone(), world.upkeep.archives)
     } else {
         state_of(world, member).map(|state| (state.client_url.clone(), state.archives)).unwrap_or_default()
@@ -73,7 +75,7 @@ pub(crate) fn defragment(
         return Err(Reason::NotDefragmented { member: member.id, because: "is taking a snapshot".to_owned() });
     }
 
-    let new_leader = if is_own && transfer_leadership { health::transfer_target(world, members) } else { None };
+    let new_leader = if is_local && transfer_leadership { health::transfer_target(world, members) } else { None };
     Ok(Action::Defragment { member: member.id, url, heir: new_leader })
 }
 

@@ -10,7 +10,10 @@ use crate::protocol::step::stagger;
 use crate::state::lineage::{Claim, ClaimKind, Lineage, Source};
 use crate::state::node_state::NodeState;
 
-/// Claims the next epoch once enough nodes are available and it is this node's turn.
+/// Starts a restore of `source` by claiming the next epoch, once enough nodes are available and it is this node's turn.
+///
+/// The claim is a conditional write of the lineage object over the version `replaces`, or its creation if that is
+/// `None`. `evidence` records why the previous epoch is over. Only a node that is chosen as an initial member claims.
 pub(crate) fn claim(
     world: &World,
     lineage: &Lineage,
@@ -18,9 +21,9 @@ pub(crate) fn claim(
     source: Source,
     evidence: Vec<String>,
 ) -> Verdict {
-    let founders = candidates::choose(world, NodeState::is_available);
-    let Some(position) = founders.iter().position(|founder| Some(founder.node) == world.node()) else {
-        return Verdict::Wait(Reason::NoSeat { members: founders.len() });
+    let initial_members = candidates::choose(world, NodeState::is_available);
+    let Some(position) = initial_members.iter().position(|member| Some(member.node) == world.node()) else {
+        return Verdict::Wait(Reason::NoSeat { members: initial_members.len() });
     };
 
     // Wait for a full cluster at first. Once nothing has changed for the restore timeout, fewer nodes are enough.
@@ -29,24 +32,28 @@ pub(crate) fn claim(
     let waited = world.now.since(peers_stable_since.max(world.lineage_since));
     let has_timed_out = waited >= world.policy.restore_patience;
     let needed = if has_timed_out { candidates::needed_for_restore(world, lineage) } else { world.size() };
-    if founders.len() < needed {
-        return Verdict::Wait(Reason::NodesMissing { present: founders.len(), needed });
+    if initial_members.len() < needed {
+        return Verdict::Wait(Reason::NodesMissing { present: initial_members.len(), needed });
     }
-    if let Some(reason) = zones::pending(world, &founders) {
+
+    // Briefly wait for nodes that would spread the cluster over more availability zones.
+    if let Some(reason) = zones::pending(world, &initial_members) {
         return Verdict::Wait(reason);
     }
 
     // The initial members claim in turn, so that usually only the first one writes.
     if waited < stagger(position) {
-        return Verdict::Wait(Reason::AnothersTurn(founders[0].node));
+        return Verdict::Wait(Reason::AnothersTurn(initial_members[0].node));
     }
 
-    // Check the backups before the claim commits the new epoch to them.
+    // Unless a specific backup was requested, first verify any newer snapshot, which may then become the source.
     if restore_point::requested(lineage).is_none()
         && let Some(snapshot) = restore_point::unverified(world, lineage)
     {
         return Verdict::Act(Action::ReadBack { archive: snapshot });
     }
+
+    // The restore must not turn etcd authentication off, or need credentials that e2d lacks.
     if let Some(reason) = restore_point::auth_veto(world, source) {
         return Verdict::Wait(reason);
     }
@@ -54,9 +61,9 @@ pub(crate) fn claim(
     let (write_nonce, claim_nonce) = nonces(world);
     let claim = Claim {
         nonce: Nonce(claim_nonce),
-        by: founders[position].node,
+        by: initial_members[position].node,
         kind: ClaimKind::Restore,
-        founders,
+        founders: initial_members,
         source: Some(source),
         evidence,
         adopted: None,

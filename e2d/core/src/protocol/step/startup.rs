@@ -31,8 +31,11 @@ pub(crate) fn check(world: &World) -> Result<(), Verdict> {
     Ok(())
 }
 
-/// Checks that enough peers have answered and that none objects. Retires this node's ID if its member was removed, or
-/// if its disk was rolled back and it can resync.
+/// Acts on the peers' replies to the check that precedes a start of etcd. `Ok` means that enough have answered and none
+/// objects.
+///
+/// `Err` is what to do instead of starting: wait, or retire this node's ID so that it quarantines its data and rejoins
+/// as a new member.
 fn check_answers(world: &World, own_membership: &Membership, peer_check: &StartupCheck) -> Result<(), Verdict> {
     let (term, index) = match &world.data {
         Some(DataDir::Member(data)) => (data.term, data.index),
@@ -42,6 +45,7 @@ fn check_answers(world: &World, own_membership: &Membership, peer_check: &Startu
 
     match startup_check::evaluate(world, own_membership, term, index, peer_check) {
         StartupOutcome::Clear => {
+            // A majority is enough, but any live member may still object, so wait briefly for the rest.
             let pending = pending_answers(world, own_membership, peer_check);
             if pending.is_empty() {
                 return Ok(());
@@ -59,6 +63,7 @@ fn check_answers(world: &World, own_membership: &Membership, peer_check: &Startu
                 format!("node {witness} has quorum and reports that member {} was removed", own_membership.member);
             Err(retire(world, because))
         }
+        // The disk was rolled back, and the other members have a quorum to resync from.
         StartupOutcome::WentBack { witness, heard, reseeded: true } => {
             let because = format!(
                 "disk rolled back: node {witness} last saw start {}, term {}, index {}, but local data is at start \
@@ -67,6 +72,7 @@ fn check_answers(world: &World, own_membership: &Membership, peer_check: &Startu
             );
             Err(retire(world, because))
         }
+        // Without such a quorum, the rolled-back data may be the last copy, so it is kept.
         StartupOutcome::WentBack { witness, reseeded: false, .. } => wait(Reason::DiskWentBack { witness }),
     }
 }

@@ -11,8 +11,13 @@ use crate::observe::{Comparison, SnapshotInfo, World};
 use crate::protocol::query::restore_point;
 use crate::state::lineage::{Lineage, Pinned};
 
-/// Returns whether `snapshot` holds every write that the epoch's backups hold. `Err` is the verdict to return first.
+/// Returns whether `snapshot` has every write that the epoch's other backups have. If not, those are restored instead.
+///
+/// This matters for a `sealed` snapshot, which was taken from a stopped member's disk. That member may have lagged, or
+/// have raft entries that never committed. `Err` means that there is no answer yet: it is the action that compares the
+/// snapshot with the deltas, or a wait for an operator.
 pub(crate) fn covers_backups(world: &World, lineage: &Lineage, snapshot: &SnapshotInfo) -> Result<bool, Verdict> {
+    // A regular snapshot has only committed writes, so it cannot contradict the deltas.
     if !snapshot.sealed {
         return Ok(true);
     }
@@ -27,6 +32,7 @@ pub(crate) fn covers_backups(world: &World, lineage: &Lineage, snapshot: &Snapsh
         return Ok(false);
     }
 
+    // The disk lagged if the verified snapshots and their deltas reach a later revision.
     let verified = || committed.iter().filter(|other| other.verified);
     let restorable_revision = verified().map(|other| other.reaches).max().unwrap_or_default();
     if restorable_revision > snapshot.revision {
