@@ -117,6 +117,9 @@ impl ClusterHash {
 
 /// Restores a backup into a directory and starts a temporary etcd on it. If the cluster's hash at the backup's revision
 /// is given, compares the restored keyspace with it.
+///
+/// Returns `Failed` if the backup is at fault, and otherwise `Equal`, even if there was no hash to compare. An error
+/// means that the drill could not be carried out, and says nothing about the backup.
 pub(crate) async fn drill(
     backup: Backup<'_>,
     etcd: &Program,
@@ -124,6 +127,7 @@ pub(crate) async fn drill(
     expected: Option<&ClusterHash>,
     dir: &DrillDir,
 ) -> Result<DrillResult, DrillError> {
+    // Keyspace hashes of different etcd releases are not comparable.
     let local_version = etcd.version.to_string();
     if let Some(expected) = expected
         && expected.version != local_version
@@ -138,15 +142,17 @@ pub(crate) async fn drill(
             source: io::Error::new(io::ErrorKind::InvalidInput, error),
         })?;
         let database = path.join("restore.db");
-        let took = backup.restore(programs, &launch, &database, 0, &AtomicU64::new(0)).await;
-        let took = took.map_err(|error| DrillError::Restore(error.into()))?;
+        let revision_bump = 0;
+        let timings = backup.restore(programs, &launch, &database, revision_bump, &AtomicU64::new(0)).await;
+        let timings = timings.map_err(|error| DrillError::Restore(error.into()))?;
 
         let began = Instant::now();
         let server = Scratch::start(etcd, path).await.map_err(DrillError::Start)?;
-        Ok((server, DrillTimings { start_ms: milliseconds(began.elapsed()), ..took }))
+        Ok((server, DrillTimings { start_ms: milliseconds(began.elapsed()), ..timings }))
     };
 
-    let (server, took) = match e2d_etcd::in_background(Box::pin(restore_and_start)).await {
+    // Run the child processes at a low priority, so that they do not slow down the real etcd.
+    let (server, timings) = match e2d_etcd::in_background(Box::pin(restore_and_start)).await {
         Ok(restored) => restored,
         Err(error) if is_caused_by_backup(&error) => {
             let reason = chain(&error).chars().take(MAX_REASON_CHARS).collect();
@@ -165,7 +171,7 @@ pub(crate) async fn drill(
         let revision = backup.revision;
         DrillResult::Failed { reason: format!("the restored data differs from the cluster at revision {revision}") }
     } else {
-        DrillResult::Equal(took)
+        DrillResult::Equal(timings)
     })
 }
 

@@ -48,6 +48,10 @@ pub(crate) struct History {
 }
 
 impl History {
+    /// Indexes one cluster's restorable snapshots in the store listing `contents`, for reading past keys. Deltas are
+    /// listed later, on demand.
+    ///
+    /// Fails if there is no such snapshot, or if the store has several clusters and no lineage `object` to select one.
     pub(crate) fn new(
         (store, keys): (Arc<dyn Store>, Keys),
         contents: &Contents,
@@ -70,8 +74,12 @@ impl History {
             }
         };
 
+        // The backup that each epoch, past or current, was restored from.
         let past = object.iter().flat_map(|object| &object.history).map(|past| (past.epoch, past.source));
         let sources = past.chain(object.map(|object| (object.epoch, object.claim.source)));
+
+        // Unreadable snapshots and the current epoch still show how far the cluster got. That keeps an older backup
+        // from being taken for the latest state.
         let unreadable = contents.unreadable.iter().filter(|other| other.lineage.is_none_or(|id| id == lineage));
         let unreadable = unreadable.map(|snapshot| (snapshot.name.epoch, snapshot.name.revision));
         let inventory = Inventory {
@@ -108,20 +116,26 @@ impl History {
         self.inventory.bases(revision).map(drop)
     }
 
-    /// Completes the inventory with all deltas that extend past a revision. A day of them fills 87 pages, so the ranges
-    /// between snapshots are listed concurrently.
+    /// Adds to the inventory the names of all deltas that extend past revision `after`.
+    ///
+    /// A day of deltas fills 87 pages of a store listing, so the ranges between snapshots are listed concurrently.
     async fn list_after(&mut self, after: Revision) -> Result<(), HistoryError> {
+        // Earlier calls have already listed everything after this revision.
         let until = self.listed_after;
         if after >= until {
             return Ok(());
         }
 
+        // A stream has the deltas of one epoch. Epochs before the last snapshot up to `after` are irrelevant.
         let mut streams = self.inventory.streams();
         let base = self.inventory.snapshots.iter().rfind(|snapshot| snapshot.revision <= after);
         streams.retain(|stream| base.is_none_or(|base| *stream >= base.stream));
 
-        // Each stream's first page skips the snapshots whose deltas have expired.
+        // List one page of each stream first. It shows where the deltas begin, so that no request is spent on snapshots
+        // whose deltas have expired.
         let first_pages = self.list(streams.into_iter().map(|stream| (stream, after, after)).collect()).await?;
+
+        // Split the rest of each stream at the revisions of its snapshots.
         let mut ranges = Vec::new();
         for (stream, last) in first_pages {
             // Another writer's delta with the same last revision may be on the next page.

@@ -130,6 +130,9 @@ fn is_read_only(method: &Method) -> bool {
 
 /// Builds the response to one request. The caller passes etcd's own metrics if those were requested. Does no I/O except
 /// reading the clocks.
+///
+/// `/healthz` passes if the reconcile loop has published its state recently. `/readyz` also needs etcd to serve
+/// clients.
 fn respond(
     method: &Method,
     path: &str,
@@ -160,6 +163,7 @@ fn respond(
         "/readyz" if !is_fresh => probe(false, STALLED),
         "/readyz" => probe(metrics::is_ready(published), NOT_READY),
         "/metrics" => (StatusCode::OK, METRICS, metrics::text(published, jiff::Timestamp::now())),
+        // `etcd_metrics` is set only for the path of etcd's metrics, so `None` means an unknown path.
         _ => match etcd_metrics {
             Some(Ok(text)) => (StatusCode::OK, PROMETHEUS, text),
             Some(Err(error)) => (StatusCode::SERVICE_UNAVAILABLE, TEXT, format!("{error}\n")),

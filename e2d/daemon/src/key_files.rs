@@ -91,8 +91,10 @@ fn flag_at_fault(keys: &Keys, flag: &'static str, pair: &KeyPair, error: &Identi
     }
 }
 
-/// Loads a key pair, and verifies it as a peer or client would. A missing SAN for `host` is fatal only if
-/// `requires_san`.
+/// Loads this node's server or peer key pair, and verifies it against the CA as a client or peer would. `flag` names
+/// the setting, which selects the required key usage and appears in errors.
+///
+/// A missing SAN for `host` is an error if `requires_san`, and otherwise a warning.
 fn load(
     keys: &Keys,
     flag: &'static str,
@@ -106,6 +108,7 @@ fn load(
         tracing::warn!(what = %warning, reason = %Code::CertificateWarning, "certificate needs attention");
     }
 
+    // A peer certificate is used both to accept and to open connections.
     let usage = if flag == PEER { Usage::ServerAndClient } else { Usage::Server };
     if let Err(error) = identity.verify_own_certificate(usage, host, now) {
         let path = pair.cert.clone();

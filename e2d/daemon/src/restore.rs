@@ -66,7 +66,11 @@ impl Backup<'_> {
         self.restore_with(None, binaries, launch, database, bump, read_bytes).await
     }
 
-    /// Like [`Self::restore`], if the snapshot may have been downloaded already.
+    /// Builds the etcd data directory of `launch` from this backup, with its revision increased by `bump`. Returns how
+    /// long the download and the restore took.
+    ///
+    /// The snapshot is downloaded to the temporary file `database`, unless it is `prefetched`, and the deltas are
+    /// replayed into that file. `read_bytes` counts the downloaded bytes.
     pub(crate) async fn restore_with(
         &self,
         prefetched: Option<Prefetched>,
@@ -93,20 +97,22 @@ impl Backup<'_> {
                 .open(database)
                 .map_err(|source| FetchError::File { path: database.into(), source })?;
             delta::replay_into(store, keys, stream, (file, database), revision, packs, read_bytes).await?;
-            let fetched = began.elapsed();
+            let fetch_time = began.elapsed();
 
+            // To avoid copying the database, etcdutl restores only a small extract of it, which is then merged back. So
+            // an unverified database must be checked here.
             let extract = if is_verified { extract } else { verify_and_extract };
             restore::restore_in_place(binaries, launch, database, bump, Skeleton { extract, merge }).await?;
-            Ok::<_, RestoreBackupError>(fetched)
+            Ok::<_, RestoreBackupError>(fetch_time)
         };
 
-        // The downloaded database is removed even if the restore fails.
+        // The temporary database is unencrypted, so it is removed even if the restore fails.
         let restored = replay_and_restore.await;
         remove(database).await?;
-        let fetched = restored?;
+        let fetch_time = restored?;
 
-        let restore_ms = milliseconds(began.elapsed().saturating_sub(fetched));
-        Ok(DrillTimings { fetch_ms: milliseconds(fetched), restore_ms, start_ms: 0 })
+        let restore_ms = milliseconds(began.elapsed().saturating_sub(fetch_time));
+        Ok(DrillTimings { fetch_ms: milliseconds(fetch_time), restore_ms, start_ms: 0 })
     }
 }
 

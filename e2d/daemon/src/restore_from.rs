@@ -94,7 +94,10 @@ pub(crate) struct Selected {
     pub(crate) has_outdated_users: bool,
 }
 
-/// Selects a snapshot and a revision, and checks them against the auth rules. Downloads no database.
+/// Selects the snapshot and the revision that `--restore-from` imports from another cluster's backup store.
+///
+/// Fails if the deltas do not reach the requested point, if the restore would turn etcd authentication off without
+/// permission, or if it needs etcd credentials that this node lacks.
 pub(crate) async fn select(
     settings: &RestoreFrom,
     site: &Site,
@@ -104,6 +107,7 @@ pub(crate) async fn select(
     let KeyedStore { store, keys } = &source;
     let url = store.describe();
 
+    // Without an intact lineage object, the source cluster is inferred from its snapshots.
     let object = lineage::read_original_or_copy(&**store).await?.filter(|object| !lineage::is_truncated(&object.bytes));
     let lineage = object.map(|object| Lineage::decode(&object.bytes)).transpose()?.map(|(lineage, _)| lineage);
     let contents = catalogue::read(store, keys).await?;
@@ -140,9 +144,9 @@ pub(crate) async fn select(
         return Err(RestoreFromError::Gap { reaches, wanted });
     }
 
-    let view = auth::inspect((&**store, keys), &contents, &listed.archive, scratch).await?;
-    let view = AuthView { has_credentials: site.etcd_auth.is_configured(), ..view };
-    let veto = view.veto(listed.archive.id, listed.stream().epoch);
+    let auth_view = auth::inspect((&**store, keys), &contents, &listed.archive, scratch).await?;
+    let auth_view = AuthView { has_credentials: site.etcd_auth.is_configured(), ..auth_view };
+    let veto = auth_view.veto(listed.archive.id, listed.stream().epoch);
     let is_allowed_rollback = veto == Some(AuthVeto::Rollback) && settings.allows_auth_rollback;
     if let Some(veto) = veto
         && !is_allowed_rollback
@@ -150,12 +154,14 @@ pub(crate) async fn select(
         return Err(RestoreFromError::Auth(veto));
     }
 
+    // The new cluster must start above every revision that the source has served (S9). So add one bump for each later
+    // epoch of the source, and the revisions after the restore point.
     let newest = usable.iter().map(|listed| contents.reachable_revision(listed)).max().unwrap_or(wanted);
     let later_epochs = criteria.epoch.0.saturating_sub(listed.stream().epoch.0);
-    let undone = newest.0.saturating_sub(wanted.0).max(0).unsigned_abs();
-    let extra_bump = Policy::default().bump.saturating_mul(later_epochs).saturating_add(undone);
+    let discarded_revisions = newest.0.saturating_sub(wanted.0).max(0).unsigned_abs();
+    let extra_bump = Policy::default().bump.saturating_mul(later_epochs).saturating_add(discarded_revisions);
 
-    let has_outdated_users = auth::is_outdated(&view, &listed.archive);
+    let has_outdated_users = auth::is_outdated(&auth_view, &listed.archive);
     Ok(Selected { source, listed, revision: wanted, extra_bump, has_outdated_users })
 }
 
@@ -184,14 +190,17 @@ async fn latest(
     criteria: &SelectionCriteria,
 ) -> Result<Revision, RestoreFromError> {
     let url = source.store.describe();
-    let ending = lineage.and_then(|lineage| lineage.ending.as_ref());
-    if let Some(AfterPause::Restore(source)) = ending.map(|request| request.next) {
+    // If the source cluster was being rolled back, the target of that restore is its intended state.
+    let pending_request = lineage.and_then(|lineage| lineage.ending.as_ref());
+    if let Some(AfterPause::Restore(source)) = pending_request.map(|request| request.next) {
         return Ok(source.revision);
     }
 
     let choice = choose(contents, criteria);
     let listed = choice.chosen.ok_or_else(|| RestoreFromError::NoSnapshot(url.clone()))?;
     let reaches = restorable::latest_revision(contents, lineage, listed);
+
+    // A newer snapshot that was skipped as unusable proves that later writes existed.
     for skipped in choice.passed_over.into_iter().filter(|skipped| skipped.name.revision > reaches) {
         match skipped.why {
             SkipReason::Unreadable(reason) => return Err(RestoreFromError::Unreadable(url, reason)),
@@ -202,6 +211,7 @@ async fn latest(
         }
     }
 
+    // So do backups beyond a gap in the deltas. Verifying a later snapshot, if there is one, may bridge that gap.
     let gap = restorable::find_gap(&*source.store, &source.keys, contents, lineage, listed).await?;
     match (gap, restorable::unverified_after(contents, listed)) {
         (None, _) => Ok(reaches),
@@ -211,8 +221,10 @@ async fn latest(
 }
 
 impl Selected {
-    /// Uploads the selected revision as a snapshot, which is not verified yet. The database is staged in an unnamed file
-    /// in `scratch`.
+    /// Copies the selected revision from the source cluster's backups into this cluster's `store`, as the first
+    /// snapshot of a new lineage. Returns that snapshot, which is not verified yet.
+    ///
+    /// The source snapshot is downloaded to an unnamed file in `scratch`, and its deltas are replayed into that file.
     pub(crate) async fn import(
         &self,
         (store, keys): (&dyn Store, &Keys),
@@ -231,6 +243,7 @@ impl Selected {
             error => error.into(),
         })?;
 
+        // Skip the revisions that the source has served since this backup, so that clients never see one reused (S9).
         let extra_bump = self.extra_bump;
         let mut database = file.try_clone()?;
         let bump_and_inspect = move || {

@@ -49,6 +49,10 @@ pub(super) fn server(admin: AdminService) -> InterceptedService<KeysServer<KeysS
 }
 
 impl KeysService {
+    /// Returns a client of the local etcd, logged in with the caller's credentials in `access`.
+    ///
+    /// Fails unless etcd is open to clients and still has the cluster ID that the caller expects. A restore changes
+    /// that ID.
     async fn connect(&self, access: Option<KeyAccess>) -> Result<Client, Status> {
         let access = access.filter(|access| access.passwords.len() <= MAX_PASSWORDS);
         let access =
@@ -69,6 +73,7 @@ impl KeysService {
             return Err(with_reason(Status::failed_precondition(message), Code::KeyRequestFailed));
         }
 
+        // Each login costs etcd a bcrypt hash, so reuse the last one if it is recent and had the same credentials.
         let digest = Digest::of(&access.encode_to_vec());
         let mut login = self.login.lock().await;
         if let Some((cached_digest, logged_in_at, client)) = login.as_ref()
@@ -107,6 +112,10 @@ impl KeysService {
 
 #[tonic::async_trait]
 impl Keys for KeysService {
+    /// Reads one page of a key range from the local etcd, with the caller's credentials.
+    ///
+    /// The page has fewer keys than requested if they would not fit into one gRPC message. Fails if even a single key
+    /// does not fit.
     async fn read(&self, call: Request<ReadKeysRequest>) -> Result<Response<ReadKeysReply>, Status> {
         let ReadKeysRequest { access, key, range_end, revision, limit } = call.into_inner();
         let client = self.connect(access).await?;
@@ -117,10 +126,10 @@ impl Keys for KeysService {
                 GetOptions::new().with_range(range_end.clone()).with_revision(revision).with_limit(limit.into());
             let page = client.range(&key, options, MAX_MESSAGE_BYTES).await.map_err(|error| to_status(&error))?;
             if let Some(mut page) = page {
-                let to_stored_key = |found: KeyValue| {
-                    let mod_revision = found.mod_revision();
-                    let lease = found.lease();
-                    let (key, value) = found.into_key_value();
+                let to_stored_key = |pair: KeyValue| {
+                    let mod_revision = pair.mod_revision();
+                    let lease = pair.lease();
+                    let (key, value) = pair.into_key_value();
                     StoredKey { key, value, mod_revision, lease }
                 };
 

@@ -81,7 +81,11 @@ pub(super) async fn submit(socket: &Utf8Path, request: EndRequest) -> Result<End
     if dry_run { Progress::start().if_slow(&step, call).await } else { Progress::start().during(&step, call).await }
 }
 
-/// Reports progress until the request stored under `seq` completes, then prints the result.
+/// Polls the local daemon until a pause, resume, restore or recovery completes, then prints the result. `seq` is the
+/// sequence number of the lineage object that recorded the request.
+///
+/// A pause is complete when the cluster is paused, and any other request when it is live and this node serves clients.
+/// Fails if a later request overrides a pause, or after `timeout`, which does not cancel the request.
 pub(super) async fn follow(
     socket: &Utf8Path,
     kind: Will,
@@ -89,7 +93,7 @@ pub(super) async fn follow(
     output: Format,
     timeout: Duration,
 ) -> Result<(), Failure> {
-    let pauses = kind == Will::Pause;
+    let is_pause = kind == Will::Pause;
     let mut progress = Progress::start();
 
     loop {
@@ -97,11 +101,12 @@ pub(super) async fn follow(
         let lineage = status.lineage.clone().unwrap_or_default();
         let Lineage { epoch, state, .. } = &lineage;
 
+        // Until the daemon has read that lineage object, its status describes the time before the request.
         let has_seen_request = lineage.seq >= seq;
         let is_open = status.serves && status.etcd == "open";
-        let is_done = if pauses { state == "paused" } else { state == "live" && is_open };
+        let is_done = if is_pause { state == "paused" } else { state == "live" && is_open };
         if has_seen_request && is_done {
-            if pauses {
+            if is_pause {
                 wait_for_replica(socket, status.clone(), &mut progress, timeout).await;
             }
             return print(&match output {
@@ -110,7 +115,7 @@ pub(super) async fn follow(
             });
         }
 
-        let is_superseded = has_seen_request && pauses && state == "live";
+        let is_superseded = has_seen_request && is_pause && state == "live";
         if is_superseded {
             let hint = "run `e2d why` to find the request";
             return Err(Failure::failed_with_hint(SupersededError(*epoch), hint).reason(Code::RequestSuperseded));
@@ -122,7 +127,9 @@ pub(super) async fn follow(
         let detail = render::waits(&status).first().map(String::as_str).or(action).map(|line| format!("; {line}"));
         let message = format!("epoch {epoch} is {state}{}", detail.unwrap_or_default());
 
-        if !progress.wait_to_poll(&format!("{epoch} {state} {step:?}"), &message, timeout).await {
+        let step_key = format!("{epoch} {state} {step:?}");
+        let has_time_left = progress.wait_to_poll(&step_key, &message, timeout).await;
+        if !has_time_left {
             return Err(rpc::timed_out(timeout, &message));
         }
     }

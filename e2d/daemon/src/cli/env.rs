@@ -49,15 +49,20 @@ pub struct EnvArgs {
 }
 
 impl EnvArgs {
-    /// Prints the variables.
+    /// Prints the environment variables that connect etcdctl to this cluster, for a shell or as JSON.
+    ///
+    /// The endpoints come from the daemon, or from the state saved on disk if it does not respond. If there are none,
+    /// the local endpoint is used.
     pub fn execute(&self) -> Result<(), Failure> {
-        let given = self.site.raw_config(std::env::vars_os()).read_file().map_err(config::InvalidConfigError::from)?;
-        let mut access = config::client_access(&given)?;
-        super::print_warnings(&given);
+        let raw_config =
+            self.site.raw_config(std::env::vars_os()).read_file().map_err(config::InvalidConfigError::from)?;
+        let mut access = config::client_access(&raw_config)?;
+        super::print_warnings(&raw_config);
 
         let socket = self.site.socket(&access.site);
         let endpoints = match rpc::block_on(rpc::status(&socket)) {
             Ok(reply) => {
+                // If this command was given no CA, use the daemon's TLS files.
                 if let (None, Some(files)) = (&access.authority, &reply.client_files) {
                     access.authority = Some(files.authority.clone().into());
                     let cert = files.certificate.clone().into();

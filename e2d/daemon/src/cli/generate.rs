@@ -96,7 +96,7 @@ fn command_reference() -> String {
     }))
 }
 
-/// Returns the key declarations as JSON.
+/// Describes every configuration key as a JSON array: its flags, environment variables, default and support status.
 fn table() -> serde_json::Value {
     let to_json = |key: &crate::config::key::Decl| {
         serde_json::json!({

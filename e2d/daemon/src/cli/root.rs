@@ -42,6 +42,7 @@ impl Root {
         })
     }
 
+    /// Resolves member names in the arguments to IDs, and runs the subcommand.
     pub(super) fn execute(mut self) -> Result<(), Failure> {
         self.members.resolve(&mut self.released.command)?;
 

@@ -271,52 +271,59 @@ impl SnapshotArgs {
         self.execute_with(&ExportPoint::default())
     }
 
-    pub(super) fn execute_with(&self, point: &ExportPoint) -> Result<(), Failure> {
+    /// Runs an `e2d snapshot` subcommand and prints its result. `export_point` has the flags that select the revision
+    /// for `export`; the other subcommands ignore it.
+    ///
+    /// Saving to the backup store is a request to the leader's daemon. Everything else runs in this process, where
+    /// SIGINT or SIGTERM cancels it and removes its temporary files.
+    pub(super) fn execute_with(&self, export_point: &ExportPoint) -> Result<(), Failure> {
         let saves_to_store = matches!(self.verb, SnapshotVerb::Save) && self.save_file.0.is_none();
         if saves_to_store {
             return save::save(&self.store.site, self.output);
         }
 
         until_interrupted(async {
+            // The node's settings, including its backup store and master keys.
             let site = self.store.site().await?;
-            if let (SnapshotVerb::Save, Some(file)) = (&self.verb, &self.save_file.0) {
-                return save_file::save(&site, file, self.output).await;
-            }
 
             match &self.verb {
-                SnapshotVerb::Copy(args) => return Box::pin(args.copy(&self.store.site, &site, self.output)).await,
-                SnapshotVerb::Rewrap => return Box::pin(rewrap::rewrap_all(&self.store.site, site, self.output)).await,
-                SnapshotVerb::Prune { yes, dry_run } => return prune::prune(&site, *yes, *dry_run, self.output).await,
-                SnapshotVerb::Import { source, old_ca_key } => {
-                    return import::import(&site, source.as_deref(), old_ca_key.as_deref(), self.output).await;
+                SnapshotVerb::Save => match &self.save_file.0 {
+                    Some(file) => save_file::save(&site, file, self.output).await,
+                    // Not reached: without a file, the daemon has handled the command above.
+                    None => Ok(()),
+                },
+                SnapshotVerb::List => {
+                    let catalog = Catalog::open(&site).await?;
+                    print(&list::list(&catalog, self.output)?)
                 }
-                _ => {}
-            }
-
-            let catalog = Catalog::open(&site).await?;
-            match &self.verb {
                 SnapshotVerb::Show { archive } => {
-                    print(&list::show(catalog.find(archive, Trust::PreferVerified)?, self.output)?)
+                    let catalog = Catalog::open(&site).await?;
+                    let snapshot = catalog.find(archive, Trust::PreferVerified)?;
+                    print(&list::show(snapshot, self.output)?)
                 }
                 SnapshotVerb::Verify { archive, drill } => {
-                    let item = catalog.find(archive, Trust::PreferVerified)?;
-                    // As in a restore, deltas apply only to `latest`.
-                    let reaches = match (archive, item) {
+                    let catalog = Catalog::open(&site).await?;
+                    let snapshot = catalog.find(archive, Trust::PreferVerified)?;
+
+                    // A drill is a trial restore. Like a real one, it replays deltas only for `latest`. Revision 0
+                    // means the snapshot alone.
+                    let replay_until = match (archive, snapshot) {
                         (SnapshotRef::Newest, Item::Good(listed)) => catalog.contents.reachable_revision(listed),
                         _ => Revision(0),
                     };
-                    verify::verify(&catalog, item, &site, drill.then_some(reaches), self.output).await
+                    let drill_revision = drill.then_some(replay_until);
+                    verify::verify(&catalog, snapshot, &site, drill_revision, self.output).await
                 }
                 SnapshotVerb::Export { archive, to } => {
-                    Box::pin(export::export(self, &site, &catalog, archive, point, to)).await
+                    let catalog = Catalog::open(&site).await?;
+                    Box::pin(export::export(self, &site, &catalog, archive, export_point, to)).await
                 }
-                // Only `List` gets here: the others have returned above.
-                SnapshotVerb::List
-                | SnapshotVerb::Save
-                | SnapshotVerb::Rewrap
-                | SnapshotVerb::Copy(_)
-                | SnapshotVerb::Prune { .. }
-                | SnapshotVerb::Import { .. } => print(&list::list(&catalog, self.output)?),
+                SnapshotVerb::Import { source, old_ca_key } => {
+                    import::import(&site, source.as_deref(), old_ca_key.as_deref(), self.output).await
+                }
+                SnapshotVerb::Prune { yes, dry_run } => prune::prune(&site, *yes, *dry_run, self.output).await,
+                SnapshotVerb::Rewrap => Box::pin(rewrap::rewrap_all(&self.store.site, site, self.output)).await,
+                SnapshotVerb::Copy(args) => Box::pin(args.copy(&self.store.site, &site, self.output)).await,
             }
         })
     }

@@ -26,7 +26,10 @@ fn backups(config: &DraftConfig, partition: &str) -> Vec<Value> {
     statements
 }
 
-/// Returns the statements for one store. Without a `mode` for its lifecycle rules, the store is only read.
+/// Returns the IAM policy statements for one backup store: its S3 bucket, if it is one, and its KMS keys.
+///
+/// `name` prefixes the statement IDs. `mode` is `None` for a store that e2d only reads. Otherwise e2d writes to it, and
+/// `mode` says whether it also manages the bucket's lifecycle rules.
 fn store(name: &str, access: &StoreAccess, mode: Option<RuleMode>, partition: &str) -> Vec<Value> {
     let mut statements = Vec::new();
 
@@ -54,6 +57,7 @@ fn store(name: &str, access: &StoreAccess, mode: Option<RuleMode>, partition: &s
     }
 
     for (index, key) in access.keys.kms.iter().enumerate() {
+        // Only the first key encrypts new backups. The others decrypt older ones.
         let encrypts = index == 0 && mode.is_some() && access.keys.encrypts_with_kms();
         let actions: &[&str] = if encrypts { &["kms:Encrypt", "kms:Decrypt"] } else { &["kms:Decrypt"] };
         statements.push(kms(&format!("{name}Key{}", index + 1), actions, &key.to_string()));
@@ -62,6 +66,10 @@ fn store(name: &str, access: &StoreAccess, mode: Option<RuleMode>, partition: &s
     statements
 }
 
+/// Returns the IAM policy statements for EC2 peer discovery and Auto Scaling lifecycle hooks; none without discovery.
+///
+/// The hook permissions are limited to the Auto Scaling `groups`, or else to the groups that discovery names. If there
+/// are neither, they cover all groups.
 fn discovery(config: &DraftConfig, partition: &str, groups: &[String]) -> Vec<Value> {
     let Some(method) = config.cluster.discovery() else { return vec![] };
     let has_hooks = config.health.hooks != Hooks::None;

@@ -97,7 +97,10 @@ pub struct Network {
 }
 
 impl Network {
-    /// Checks that no listener is beyond loopback without TLS or `--insecure`, and that no two share an address.
+    /// Builds the network settings from the client, peer, gossip, admin and metrics listeners, in that order. `keys`
+    /// has the TLS files, if TLS is configured.
+    ///
+    /// Fails with all problems if a listener is beyond loopback without TLS or `--insecure`, or two share an address.
     pub(super) fn new(
         host: IpAddr,
         listeners: &[Listener; 5],

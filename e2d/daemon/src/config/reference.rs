@@ -102,6 +102,7 @@ fn cell(default: Default) -> String {
     }
 }
 
+/// Renders one configuration key's section of the Markdown reference.
 fn entry(key: &Decl) -> String {
     let mut entry = format!("\n### {}\n\n{}.", key.name, key.help);
     if !key.detail.is_empty() {
@@ -127,6 +128,7 @@ fn entry(key: &Decl) -> String {
             let _ = writeln!(entry, "* allowed: {}", key.allowed);
             let _ = writeln!(entry, "* default: {}", cell(default));
         }
+        // An unsupported key with a fixed default is still accepted with that value.
         (Support::Later(hint) | Support::Gone(hint), Default::Text(_)) => {
             let _ = writeln!(entry, "* allowed: only {} ({hint})", key.allowed);
         }

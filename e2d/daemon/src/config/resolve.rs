@@ -70,6 +70,9 @@ pub fn client_access(raw: &RawConfig) -> Result<ClientAccess, InvalidConfigError
     reader.finish(access)
 }
 
+/// Parses and validates the daemon's settings. The result is a draft because the host's address is not resolved yet.
+///
+/// Errors accumulate in `reader`. `Reported` only signals that it has at least one.
 fn draft(reader: &mut Reader<'_>) -> Read<DraftConfig> {
     // Read every key before returning on an error, so that all errors are reported.
     let host = reader.optional(&keys::HOST);
@@ -88,6 +91,7 @@ fn draft(reader: &mut Reader<'_>) -> Read<DraftConfig> {
     let snapshots = reader.snapshots();
     let log = reader.log();
 
+    // The secondary stores are validated against the primary one, so they cannot be read without it.
     let site = site?;
     let replica = reader.replica(&site);
     let restore_from = reader.restore_from(&site, replica.as_ref().ok().and_then(Option::as_ref));
@@ -142,6 +146,7 @@ impl DraftConfig {
         let listeners = std::array::from_fn(|i| {
             let service = &SERVICES[i].decl;
             let (listen, origin) = &self.listen[i];
+            // Track which setting supplied the IP address, so that an error can name it.
             let ip_source = match listen.ip {
                 Some(_) => (service, origin.clone()),
                 None => (&keys::HOST.decl, host_origin.clone()),

@@ -54,8 +54,10 @@ fn running(checks: &mut Checks, reply: &StatusReply) {
     }
 }
 
-/// Checks the cluster while the local daemon is down. Fails if this node is a member and too few voters are running for
-/// quorum.
+/// Adds the `e2d doctor` cluster check while the local daemon is down.
+///
+/// Passes if this node has not joined a cluster. Otherwise it probes the peer ports of the voters saved on disk, and
+/// reports a warning if a quorum of them runs etcd, or a failure if not.
 async fn stopped(checks: &mut Checks, config: &Config) {
     let data_dir = &config.site.data_dir;
     let StateFiles { state, recall, .. } = match files::load(&datadir::state_dir(data_dir)) {
@@ -68,14 +70,16 @@ async fn stopped(checks: &mut Checks, config: &Config) {
         return checks.ok(NAME, "e2d has not joined a cluster on this machine yet");
     };
 
-    let is_running = camino::absolute_utf8(data_dir).is_ok_and(|path| matches!(child::user_of(&path), Ok(Some(_))));
+    // etcd can outlive the daemon, so look for a process that uses the data directory.
+    let is_local_etcd_running =
+        camino::absolute_utf8(data_dir).is_ok_and(|path| matches!(child::user_of(&path), Ok(Some(_))));
     let voters: Vec<&StoredMember> = recall.last_members().iter().filter(|member| !member.learner).collect();
     let others = voters.iter().filter(|member| member.member != membership.member);
     let addresses = others.filter_map(|member| Some(member.peer_url.parse::<Url>().ok()?.authority().to_owned()));
     let probes: Vec<_> = addresses.map(|address| tokio::spawn(is_listening(address))).collect();
 
     let total = voters.len().max(1);
-    let mut up = usize::from(is_running);
+    let mut up = usize::from(is_local_etcd_running);
     for probe in probes {
         if matches!(probe.await, Ok(Some(true))) {
             up += 1;

@@ -11,7 +11,10 @@ use std::net::SocketAddr;
 /// permission.
 const NO_HOOK: &str = "doctor-permission-probe";
 
-/// Runs the EC2 checks, and returns the gossip addresses of the discovered instances.
+/// Adds the EC2 checks of `e2d doctor`: instance metadata, IAM permissions, lifecycle hooks and peer discovery. Each
+/// permission is tested by making the call.
+///
+/// Returns the gossip addresses of the discovered instances; none if discovery is not configured or fails.
 pub(super) async fn run(checks: &mut Checks, config: &Config) -> Vec<SocketAddr> {
     let Some(method) = config.cluster.discovery() else { return vec![] };
     let session = Session::new(&config.site.aws);
@@ -28,14 +31,14 @@ pub(super) async fn run(checks: &mut Checks, config: &Config) -> Vec<SocketAddr>
     let Ok(identity) = identity else { return vec![] };
     let Ok(client) = session.client().await else { return vec![] };
 
-    let own = std::slice::from_ref(&identity.instance_id);
+    let this_instance = std::slice::from_ref(&identity.instance_id);
     let mut can_discover = true;
     // If this instance's zone is impaired, describing it fails whatever the permissions. Discovery of the other
     // instances then decides the permission check.
-    let described = client.lookup(own).await;
-    let is_undecided = described.as_ref().is_err_and(Error::may_be_zonal);
-    if !is_undecided {
-        can_discover = permission(checks, "ec2:DescribeInstances", described.clone()).is_some();
+    let described = client.lookup(this_instance).await;
+    let may_be_zone_outage = described.as_ref().is_err_and(Error::may_be_zonal);
+    if !may_be_zone_outage {
+        can_discover = record_permission(checks, "ec2:DescribeInstances", described.clone()).is_some();
     }
 
     if let Discovery::Tags(tags) = method {
@@ -47,26 +50,29 @@ pub(super) async fn run(checks: &mut Checks, config: &Config) -> Vec<SocketAddr>
             }
         }
     } else {
-        can_discover &= permission(checks, "autoscaling:DescribeAutoScalingGroups", client.groups(own).await).is_some();
+        can_discover &=
+            record_permission(checks, "autoscaling:DescribeAutoScalingGroups", client.groups(this_instance).await)
+                .is_some();
     }
 
     let has_hooks = config.health.hooks != Hooks::None;
     if has_hooks || *method == Discovery::OwnGroup {
-        let member = permission(checks, "autoscaling:DescribeAutoScalingInstances", session.membership().await);
+        let member = record_permission(checks, "autoscaling:DescribeAutoScalingInstances", session.membership().await);
         if has_hooks && let Some(member) = member.flatten() {
             Box::pin(hooks(checks, client, &member, &config.health.hooks)).await;
         }
     }
 
     let addresses = if can_discover { Box::pin(discovery(checks, &session, method, config)).await } else { vec![] };
-    if is_undecided {
+    if may_be_zone_outage {
         let result = if addresses.is_empty() { described.map(drop) } else { Ok(()) };
-        permission(checks, "ec2:DescribeInstances", result);
+        record_permission(checks, "ec2:DescribeInstances", result);
     }
     addresses
 }
 
-fn permission<T>(checks: &mut Checks, action: &str, result: Result<T, Error>) -> Option<T> {
+/// Records the result of an AWS call as the check of its IAM `action`. Returns the call's value if it succeeded.
+fn record_permission<T>(checks: &mut Checks, action: &str, result: Result<T, Error>) -> Option<T> {
     checks.result(action, result.as_ref().map(|_| "allowed"), &result.as_ref().err().map(fix).unwrap_or_default());
     result.ok()
 }
@@ -80,26 +86,28 @@ fn fix(error: &Error) -> String {
     }
 }
 
+/// Runs peer discovery once, and records as a check whether it finds enough instances for the cluster. Returns the
+/// gossip addresses of those that it found, even if the check does not pass.
 async fn discovery(checks: &mut Checks, session: &Session, method: &Discovery, config: &Config) -> Vec<SocketAddr> {
-    let found = match session.discover(method).await {
-        Ok(found) => found,
+    let discovered = match session.discover(method).await {
+        Ok(discovered) => discovered,
         Err(error) => {
             checks.fail("discovery", error.to_string(), &fix(&error));
             return vec![];
         }
     };
 
-    let count = found.instances.len();
+    let count = discovered.instances.len();
     let size = config.cluster.size().voters();
     let detail = format!("{count} running instances for a cluster of {size}");
-    if !found.problems.is_empty() {
+    if !discovered.problems.is_empty() {
         checks.fail(
             "discovery",
-            found.problems.join("; "),
+            discovered.problems.join("; "),
             "check --peer-discovery, and the account of the credentials",
         );
-    } else if let Some(error) = found.unresolved.values().next() {
-        let ids: Vec<&str> = found.unresolved.keys().map(String::as_str).collect();
+    } else if let Some(error) = discovered.unresolved.values().next() {
+        let ids: Vec<&str> = discovered.unresolved.keys().map(String::as_str).collect();
         let detail = format!("{detail}; EC2 cannot describe {}: {error}", ids.join(", "));
         checks.warn("discovery", detail, "check the AWS Health Dashboard for an outage of their zone");
     } else if count < size {
@@ -108,19 +116,28 @@ async fn discovery(checks: &mut Checks, session: &Session, method: &Discovery, c
         checks.ok("discovery", detail);
     }
 
-    found.addresses(config.network.gossip()).collect()
+    discovered.addresses(config.network.gossip()).collect()
 }
 
+/// Checks that this instance may complete lifecycle hooks, and that its Auto Scaling group has the `selected` ones.
+///
+/// A missing hook that `--lifecycle-hooks` names is a failure. Having no launch or no termination hook is a warning.
 async fn hooks(checks: &mut Checks, client: &Client, member: &GroupMembership, selected: &Hooks) {
+    // These calls name a hook that does not exist, so they change nothing. AWS evaluates IAM first, so a validation
+    // error proves that the call is allowed.
     let probe = |result: Result<bool, Error>| match result {
         Err(error) if error.has_code("ValidationError") => Ok(false),
         other => other,
     };
-    permission(checks, "autoscaling:CompleteLifecycleAction", probe(client.complete(member, NO_HOOK).await));
-    permission(checks, "autoscaling:RecordLifecycleActionHeartbeat", probe(client.heartbeat(member, NO_HOOK).await));
+    record_permission(checks, "autoscaling:CompleteLifecycleAction", probe(client.complete(member, NO_HOOK).await));
+    record_permission(
+        checks,
+        "autoscaling:RecordLifecycleActionHeartbeat",
+        probe(client.heartbeat(member, NO_HOOK).await),
+    );
 
     let described = client.hooks(&member.group).await;
-    let Some(hooks) = permission(checks, "autoscaling:DescribeLifecycleHooks", described) else {
+    let Some(hooks) = record_permission(checks, "autoscaling:DescribeLifecycleHooks", described) else {
         return;
     };
     if let Hooks::Named(names) = selected {

@@ -59,6 +59,8 @@ pub(super) fn keys(checks: &mut Checks, config: &Config) -> Option<Certificates>
 }
 
 /// Checks that the members accept each other's certificates, and that this node's do not expire soon.
+///
+/// Records one result, for the first kind of problem found. `status` is the local daemon's, if it is running.
 pub(super) fn certificates(
     checks: &mut Checks,
     config: &Config,
@@ -70,20 +72,21 @@ pub(super) fn certificates(
     const REISSUE: &str = "reissue that peer certificate from the cluster's CA with `e2d pki gencerts --hosts`, \
         listing every address that its node listens on or connects from";
 
+    // etcd rejects a peer that connects from an address that is not a SAN of its certificate.
     let gossip_peers = status.iter().flat_map(|reply| &reply.peers);
     peers.extend(gossip_peers.filter_map(|peer| peer.address.parse::<SocketAddr>().ok()));
-    let missing = loaded.missing_source_addresses(config, peers);
+    let missing_sans = loaded.missing_source_addresses(config, peers);
 
     let degraded = status.iter().flat_map(|reply| &reply.degraded);
     let rejected = degraded.filter(|condition| condition.reason == Code::PeerCertificateRejected.to_string());
     let errors: BTreeSet<&str> =
-        rejected.map(|condition| &condition.message).chain(&missing).map(String::as_str).collect();
+        rejected.map(|condition| &condition.message).chain(&missing_sans).map(String::as_str).collect();
     if !errors.is_empty() {
-        // Behind NAT, peers see another source address.
-        let only_lacks_addresses = errors.len() == missing.len();
-        let works = only_lacks_addresses && status.is_some_and(|reply| reply.serves);
+        // Behind NAT, peers see another source address. So missing SANs alone are only a warning if etcd serves.
+        let only_lacks_addresses = errors.len() == missing_sans.len();
+        let serves_anyway = only_lacks_addresses && status.is_some_and(|reply| reply.serves);
         let detail = Vec::from_iter(errors).join("; ");
-        return if works { checks.warn(NAME, detail, REISSUE) } else { checks.fail(NAME, detail, REISSUE) };
+        return if serves_anyway { checks.warn(NAME, detail, REISSUE) } else { checks.fail(NAME, detail, REISSUE) };
     }
 
     let expiries = loaded.expiries();
@@ -128,7 +131,11 @@ fn fsync_p99(directory: &Utf8Path) -> io::Result<Duration> {
     Ok(samples.get(samples.len() * 99 / 100).copied().unwrap_or_default())
 }
 
-/// Probes the peers' ports, and returns their gossip addresses.
+/// Checks that the gossip, etcd peer and client ports of every other node are reachable over TCP. Returns the gossip
+/// addresses of all these nodes, reachable or not: the `discovered` ones and those of `--bootstrap-addrs`.
+///
+/// No answer suggests a firewall, and fails the check. A refused connection is only a warning, because the host is
+/// reachable.
 pub(super) async fn peers(checks: &mut Checks, config: &Config, discovered: Vec<SocketAddr>) -> Vec<SocketAddr> {
     let network = &config.network;
     let mut peers = BTreeSet::from_iter(discovered);
@@ -149,12 +156,13 @@ pub(super) async fn peers(checks: &mut Checks, config: &Config, discovered: Vec<
     }
     peers.remove(&network.gossip());
 
+    // Peers are assumed to use the same etcd ports as this node. All probes run concurrently.
     let ports = |peer: SocketAddr| [peer.port(), network.peer().port(), network.client().port()];
     let spawn_probes =
         |peer: SocketAddr| ports(peer).map(|port| (port, tokio::spawn(is_listening(SocketAddr::new(peer.ip(), port)))));
-    let running: Vec<_> = peers.iter().map(|peer| (*peer, spawn_probes(*peer))).collect();
+    let probes_by_peer: Vec<_> = peers.iter().map(|peer| (*peer, spawn_probes(*peer))).collect();
 
-    for (peer, probes) in running {
+    for (peer, probes) in probes_by_peer {
         let mut blocked = Vec::new();
         let mut refused = Vec::new();
         for (port, probe) in probes {

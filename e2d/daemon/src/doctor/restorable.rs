@@ -23,7 +23,7 @@ const REPLICA_FIX: &str = "a running cluster repairs this at its next copy, or r
 type Cause = Box<dyn Error + Send + Sync>;
 
 #[derive(Default)]
-struct Found {
+struct StoreAudit {
     url: String,
     /// The lineage and epoch that the store's lineage object has.
     epoch: Option<(LineageId, Epoch)>,
@@ -33,7 +33,7 @@ struct Found {
     damage: Option<String>,
 }
 
-impl Found {
+impl StoreAudit {
     /// A replica of an earlier epoch may have writes that a restore has discarded on purpose.
     fn is_behind(&self, replica: &Self) -> bool {
         let (Some((lineage, epoch)), Some((copied_lineage, copied_epoch))) = (self.epoch, replica.epoch) else {
@@ -70,19 +70,19 @@ pub(super) async fn run(checks: &mut Checks, config: &Config, status: Option<&St
 }
 
 /// Returns `None` if the store cannot be opened or read, which other checks report.
-async fn read(access: &StoreAccess) -> Option<Result<Found, Cause>> {
+async fn read(access: &StoreAccess) -> Option<Result<StoreAudit, Cause>> {
     let side = store::open_secondary(access).ok()?;
     let object = lineage::read_original_or_copy(&*side.store).await.ok()?;
 
     let found = match object {
         Some(object) => Box::pin(inspect(&side, &object.bytes)).await,
-        None => Ok(Found { damage: Some("the lineage object is missing".to_owned()), ..Found::default() }),
+        None => Ok(StoreAudit { damage: Some("the lineage object is missing".to_owned()), ..StoreAudit::default() }),
     };
-    Some(found.map(|found| Found { url: side.store.describe(), ..found }))
+    Some(found.map(|found| StoreAudit { url: side.store.describe(), ..found }))
 }
 
-fn report(checks: &mut Checks, name: &str, found: Found, status: Option<&StatusReply>, fix: &str) {
-    let Found { url, restorable, written, damage, .. } = found;
+fn report(checks: &mut Checks, name: &str, found: StoreAudit, status: Option<&StatusReply>, fix: &str) {
+    let StoreAudit { url, restorable, written, damage, .. } = found;
     let reported = status.and_then(|status| reported_revision(status, &url));
     let expected = written.max(reported.unwrap_or_default());
     if restorable < expected {
@@ -105,18 +105,22 @@ fn reported_revision(status: &StatusReply, url: &str) -> Option<Revision> {
     store.replica.as_ref().filter(|replica| replica.url == url).map(|replica| Revision(replica.revision))
 }
 
-async fn inspect(KeyedStore { store, keys }: &KeyedStore, lineage: &[u8]) -> Result<Found, Cause> {
+/// Audits a backup store, given its encoded lineage object. Returns the revision that a restore could reach
+/// (`restorable`), the highest one that was backed up (`written`), and a description of any damage.
+///
+/// Damaged or missing backups are part of the result. An error means that the store could not be inspected.
+async fn inspect(KeyedStore { store, keys }: &KeyedStore, lineage: &[u8]) -> Result<StoreAudit, Cause> {
     let (lineage, _) = Lineage::decode(lineage)?;
     let epoch = Some((lineage.lineage, lineage.epoch));
     let contents = catalogue::read(store, keys).await?;
     let criteria = SelectionCriteria::of(&lineage, &contents, Trust::Verified);
     let Some(latest) = choose(&contents, &criteria).chosen else {
         let damage = Some("there is no verified snapshot".to_owned());
-        return Ok(Found {
+        return Ok(StoreAudit {
             epoch,
             written: last_written(&**store, keys, &contents, Stream::of(&lineage), Revision(0)).await?,
             damage,
-            ..Found::default()
+            ..StoreAudit::default()
         });
     };
 
@@ -127,10 +131,11 @@ async fn inspect(KeyedStore { store, keys }: &KeyedStore, lineage: &[u8]) -> Res
     let audit = auditor.audit(&contents, lineage.lineage, latest.stream(), Depth::Full).await?;
     // The audit leaves out the final snapshot of a pause.
     let intact = latest.revision().max(audit.revision.unwrap_or_default());
+    // If the snapshot is from an earlier epoch, writes after that epoch's end were discarded by a restore.
     let restorable = epoch_end(&contents, &lineage, latest).map_or(intact, |end| intact.min(end));
 
     let unverified = unverified_after(&contents, latest).map(|later| {
         format!("a later snapshot is not verified; run `e2d snapshot verify {}` on a node", later.archive.id)
     });
-    Ok(Found { epoch, restorable, written, damage: unverified.or(audit.damage), ..Found::default() })
+    Ok(StoreAudit { epoch, restorable, written, damage: unverified.or(audit.damage), ..StoreAudit::default() })
 }

@@ -15,6 +15,8 @@ const NAME: &str = "backup store";
 const CONNECTIVITY_FIX: &str = "check --snapshot-url, the AWS credentials and the network path to the store";
 const KEY_FIX: &str = "check --snapshot-key-file, --snapshot-passphrase-file and --snapshot-kms-key";
 
+/// Adds the backup store checks of `e2d doctor`: the master keys load, the store is accessible and is not a replica,
+/// and its snapshots can be opened. Of the snapshot problems, only the most severe is reported.
 pub(super) async fn run(checks: &mut Checks, config: &Config) {
     let site = &config.site;
     let keys = backup_keys(checks, &site.store_access(), KEY_FIX).await;
@@ -28,6 +30,7 @@ pub(super) async fn run(checks: &mut Checks, config: &Config) {
             bucket(checks, &store::bucket(&site.store_access(), name), config.snapshots.lifecycle).await
         }
     };
+    // The remaining checks need both the store and the keys. The checks above have recorded their own failures.
     let (true, Some(keys), Ok(Some(store))) = (is_readable, keys, store::open(site)) else { return };
 
     let is_replica = lineage::read_copy(&*store).await.is_ok_and(|copy| copy.is_some());
@@ -41,6 +44,7 @@ pub(super) async fn run(checks: &mut Checks, config: &Config) {
         Err(error) => return checks.fail("snapshots", chain(&error), CONNECTIVITY_FIX),
     };
 
+    // A snapshot that has lost its data key is damaged. Any other unreadable one suggests a wrong master key.
     if let Some(unreadable) = contents.unreadable.iter().rfind(|snapshot| !snapshot.has_lost_its_key()) {
         checks.fail("snapshots", format!("cannot open {}: {}", unreadable.name, unreadable.reason), KEY_FIX);
     } else if let Some(keyless) = contents.unreadable.last() {

@@ -120,6 +120,11 @@ pub(crate) fn until(backups: &[Backup], at: Timestamp, now: Timestamp) -> Result
     Err(Box::new(Ambiguity { step, range: (backups[first].revision, backups[end - 1].revision), likely }))
 }
 
+/// Returns, for each backup, its estimated true time and the clock step, if any, that makes its timestamp unreliable.
+///
+/// `backups` is in the order of writing, so a decreasing timestamp means that a clock was set back. Either the clock
+/// was ahead before that step, or it was behind afterwards. The matching forward jump would look like a gap at least as
+/// long as the step, so the backups between the step and the nearest such gaps are suspect.
 fn readings(backups: &[Backup], now: Timestamp) -> Vec<Reading> {
     let mut readings: Vec<_> =
         backups.iter().map(|backup| Reading { estimate: backup.time, suspect_step: None }).collect();
@@ -128,25 +133,27 @@ fn readings(backups: &[Backup], now: Timestamp) -> Vec<Reading> {
 
     for (last, before) in backups.iter().enumerate() {
         // How far the clock stepped back after this backup.
-        let size = -gap_after(last);
-        if size <= TOLERANCE {
+        let step_size = -gap_after(last);
+        if step_size <= TOLERANCE {
             continue;
         }
         let step = ClockStep { before: *before, next: backups.get(last + 1).copied(), next_time: next_time(last) };
-        let is_jump = |i: &usize| gap_after(*i) >= size - TOLERANCE;
+        let may_be_forward_jump = |i: &usize| gap_after(*i) >= step_size - TOLERANCE;
 
         // The clock after the step is right if it leads to the current time without a jump.
         let is_in_future = before.time.duration_since(now) > TOLERANCE;
-        let later_jump = if is_in_future { None } else { (last + 1..backups.len()).find(is_jump) };
-        let start = (0..last).rev().find(is_jump).map_or(0, |jump| jump + 1);
+        let later_jump = if is_in_future { None } else { (last + 1..backups.len()).find(may_be_forward_jump) };
+        let start = (0..last).rev().find(may_be_forward_jump).map_or(0, |jump| jump + 1);
 
         for i in start..=later_jump.unwrap_or(last) {
+            // A small step is ordinary drift, and affects only the times that the clock showed twice.
             let is_in_repeated_range = (step.next_time..=before.time).contains(&backups[i].time);
-            if size > DRIFT || is_in_repeated_range {
+            if step_size > DRIFT || is_in_repeated_range {
                 let reading = &mut readings[i];
                 reading.suspect_step.get_or_insert(step);
+                // The clock is right after the step, so it was ahead before it.
                 if later_jump.is_none() {
-                    reading.estimate = reading.estimate.checked_sub(size).unwrap_or(Timestamp::MIN);
+                    reading.estimate = reading.estimate.checked_sub(step_size).unwrap_or(Timestamp::MIN);
                 }
             }
         }

@@ -53,6 +53,8 @@ impl From<ReplayError> for HistoryError {
 }
 
 impl From<HistoryError> for Failure {
+    /// Converts the error to a command failure with a hint, which names the nearest readable revision where one is
+    /// known.
     fn from(error: HistoryError) -> Self {
         let key_hint = |cause: &Option<Box<DeltaError>>| match cause.as_deref() {
             Some(DeltaError::Key { .. }) => format!("{KEY_HINT}; otherwise "),

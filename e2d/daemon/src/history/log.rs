@@ -55,7 +55,11 @@ impl History {
         }
     }
 
-    /// Calls `emit` with each event after a revision and the time of its backup. Returns the last revision.
+    /// Reads the changes to `range` after revision `after` from the backups. Calls `emit` with each event, in order,
+    /// and the time of its backup. Returns the last revision that the backups cover.
+    ///
+    /// If a delta is unusable, it is dropped from the inventory and reading continues from other backups. Revisions
+    /// that no backup has are a `LogGap` error, except that `Detail::Overview` skips gaps between backups.
     pub(crate) async fn log(
         &mut self,
         after: Revision,
@@ -66,13 +70,14 @@ impl History {
         self.list_after(Revision(after.0 - 1)).await?;
 
         let mut reader = Reader { range, detail, done: after, emit };
-        let mut source = None;
+        let mut last_error = None;
         loop {
+            // Plan which backup supplies each range of revisions that has not been emitted yet.
             let steps = self.inventory.steps(reader.done);
             if detail != Detail::Overview
                 && let Some(gap) = steps.iter().rfind(|step| step.origin == Origin::Gap)
             {
-                return Err(HistoryError::LogGap { after: gap.after, until: gap.until, source });
+                return Err(HistoryError::LogGap { after: gap.after, until: gap.until, source: last_error });
             }
             let Some(end) = steps.last().map(|step| step.until) else {
                 // Either nothing has changed, or the revision is in the future.
@@ -82,18 +87,21 @@ impl History {
 
             let error = match reader.read(self, steps).await {
                 Ok(()) if detail == Detail::Overview => return Ok(end),
+                // `latest` fails if the cluster is known to have gone beyond the last readable backup.
                 Ok(()) => return self.inventory.latest().map(|_| end),
                 Err(HistoryError::Delta(error)) => error,
                 Err(error) => return Err(error),
             };
 
             // Another writer's deltas or a snapshot may have the same changes.
-            let known = self.inventory.deltas.len();
+            let count_before = self.inventory.deltas.len();
             self.inventory.deltas.retain(|name, _| !error.rules_out(name));
-            if self.inventory.deltas.len() == known {
+            if self.inventory.deltas.len() == count_before {
                 return Err(HistoryError::Delta(error));
             }
 
+            // If the dropped deltas were the last of their epoch or of the log, the new plan shows no gap for them. It
+            // skips to the next restore or ends early instead.
             let remaining = self.inventory.steps(reader.done);
             let leading_restore = remaining.first().filter(|step| matches!(step.origin, Origin::Restore { .. }));
             let ends_early = remaining.last().is_none_or(|step| step.until < end);
@@ -102,7 +110,7 @@ impl History {
                 return Err(HistoryError::LogGap { after: reader.done, until, source: Some(error) });
             }
 
-            source = Some(error);
+            last_error = Some(error);
         }
     }
 }
@@ -128,32 +136,38 @@ impl<F: FnMut(Timestamp, Event)> Reader<'_, F> {
         Ok(())
     }
 
+    /// Emits the changes to the selected keys from consecutive `deltas`, given with their stored sizes.
+    ///
+    /// A delta's summary lists its changes without the values, and suffices unless values are wanted. If a delta is
+    /// unusable, the changes before it are still emitted, and `self.done` tells the caller where to resume.
     async fn read_deltas(&mut self, history: &History, deltas: &[(DeltaName, u64)]) -> Result<(), HistoryError> {
         let failed = |error: DeltaError| HistoryError::Delta(error.into());
 
         let mut summaries = SummaryReader::new(&history.store, &history.keys, deltas).await;
         let mut reached = self.done;
         let mut digest = None;
-        let mut relevant = Vec::new();
-        let outcome = loop {
+        let mut to_download = Vec::new();
+        let summaries_result = loop {
             let (name, summary) = match summaries.next().await {
                 Ok(Some(next)) => next,
                 Ok(None) => break Ok(()),
                 Err(error) => break Err(error),
             };
+            // Adjacent deltas are linked by a digest. A mismatch means that they come from different histories.
             let has_diverged =
                 name.follows == reached && digest.is_some_and(|digest| digest != summary.previous_digest);
             if has_diverged {
                 break Err(DeltaError::Parted { segment: name, at: reached });
             }
 
+            // Deltas can overlap, so skip the revisions that an earlier one covered.
             let range = self.range;
             let mut changes =
                 summary.changes.into_iter().filter(|change| change.revision > reached.0 && range.contains(&change.key));
             if self.detail != Detail::Values {
                 changes.for_each(|change| (self.emit)(name.timestamp(), Event::Change(change, None)));
             } else if changes.next().is_some() {
-                relevant.push((name, history.inventory.deltas[&name]));
+                to_download.push((name, history.inventory.deltas[&name]));
             }
 
             reached = name.last;
@@ -161,8 +175,8 @@ impl<F: FnMut(Timestamp, Event)> Reader<'_, F> {
         };
 
         // Only the deltas that change a selected key are downloaded for their values.
-        let mut deltas = DeltaReader::new(&history.store, &history.keys, &relevant, Packs::Use).await;
-        for (name, _) in relevant {
+        let mut deltas = DeltaReader::new(&history.store, &history.keys, &to_download, Packs::Use).await;
+        for (name, _) in to_download {
             self.done = self.done.max(name.follows);
             let Some((_, delta)) = deltas.next().await.map_err(failed)? else { break };
             delta.records.iter().try_for_each(|record| self.emit_record(name.timestamp(), record))?;
@@ -170,7 +184,7 @@ impl<F: FnMut(Timestamp, Event)> Reader<'_, F> {
         }
 
         self.done = reached;
-        outcome.map_err(failed)
+        summaries_result.map_err(failed)
     }
 
     async fn read_snapshot(&mut self, history: &History, index: usize, until: Revision) -> Result<(), HistoryError> {

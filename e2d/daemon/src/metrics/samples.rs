@@ -97,6 +97,7 @@ pub(crate) fn is_ready(published: &PublishedState) -> bool {
     published.status.serves && published.status.etcd == "open"
 }
 
+/// Adds the metrics of this node and its etcd. Unknown values are omitted, not reported as zero.
 fn node(samples: &mut Samples, published: &PublishedState) {
     let status = &published.status;
     let versions = vec![("version", status.version.clone()), ("etcd_version", status.etcd_version.clone())];
@@ -126,6 +127,7 @@ fn node(samples: &mut Samples, published: &PublishedState) {
     samples.put_optional("e2d_defragmentation_seconds", defragmentation.map(|took| took.as_secs_f64()));
 }
 
+/// Adds the metrics of the cluster as this node sees it: its lineage, etcd members and gossip peers.
 fn cluster(samples: &mut Samples, published: &PublishedState) {
     let status = &published.status;
     if let Some(lineage) = &status.lineage {
@@ -145,11 +147,13 @@ fn cluster(samples: &mut Samples, published: &PublishedState) {
             samples.labelled("e2d_members", vec![("kind", kind.to_owned())], count);
         }
     }
+    // Only the leader observes Raft contact with the other members.
     if is_list_current && status.role == "leader" {
         samples.put("e2d_members_present", status.members.iter().filter(|member| member.present == Some(true)).count());
         samples.put("e2d_members_in_doubt", status.members.iter().filter(|member| member.in_doubt).count());
     }
 
+    // The results of comparing the members' keyspace hashes.
     for (result, count) in [("equal", published.numbers.sums_equal), ("different", published.numbers.sums_different)] {
         samples.labelled("e2d_sums_total", vec![("result", result.to_owned())], count);
     }
@@ -180,6 +184,8 @@ fn plan(samples: &mut Samples, published: &PublishedState) {
     }
 }
 
+/// Adds the metrics of the backup store, its replica, the latest verified snapshot and the last restore drill. Those of
+/// a part that does not exist are omitted, not reported as zero.
 fn backups(samples: &mut Samples, published: &PublishedState, now: Timestamp) {
     samples.put("e2d_store_errors_total", published.numbers.store_errors);
     let Some(store) = &published.status.store else { return };

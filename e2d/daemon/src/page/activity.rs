@@ -34,7 +34,12 @@ pub(crate) struct Activity {
 }
 
 impl Activity {
-    /// Returns the chart's latest data, after waiting up to `timeout` for a refresh that is due.
+    /// Returns the counts of puts and deletes for the status page's chart, or `None` if there is no chart to show, as
+    /// without restorable backups.
+    ///
+    /// Counting reads the backup store, so it runs in a background task, which this starts when a refresh is due. If
+    /// the task takes longer than `timeout`, it continues, and this returns the previous result or a "still being read"
+    /// error.
     pub(crate) async fn chart(&mut self, site: &Site, status: &StatusReply, timeout: Duration) -> Option<Changes> {
         let store = status.store.as_ref()?;
         let earliest = store.restorable.as_ref()?.earliest_seconds;
@@ -43,6 +48,7 @@ impl Activity {
         if is_due && self.task.is_none() {
             // The status names the daemon's store, which this command may not have been given.
             let site = Site { store: config::store::parse(&store.url).ok()?, ..site.clone() };
+            // The task takes the counter and hands it back, so that the next refresh can build on its counts.
             let mut counter = std::mem::take(&mut self.counter);
             self.task = Some(AbortOnDropHandle::new(tokio::spawn(async move {
                 let read_at = Timestamp::now();

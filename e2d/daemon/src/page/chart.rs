@@ -43,16 +43,21 @@ struct Bar {
 }
 
 impl Chart {
-    /// Returns `None` if nothing changed in the range. All times are Unix seconds.
+    /// Groups the puts and deletes per second into the bars of a chart from `earliest` to `latest`. `read_at` is when
+    /// they were counted. All times are Unix seconds, and one horizontal unit is a second.
+    ///
+    /// Returns `None` if nothing changed in the range.
     pub(super) fn of(counts: &Counts, earliest: i64, latest: i64, read_at: i64) -> Option<Self> {
-        let first = *counts.keys().find(|second| (earliest..=latest).contains(*second))?;
+        let first_change = *counts.keys().find(|second| (earliest..=latest).contains(*second))?;
         let time = |second: i64| Timestamp::from_second(second.max(earliest)).unwrap_or_default().to_string();
 
-        // By default, snapshots are kept for a year and deltas for a day. To scale, all changes would share one bar.
-        let has_break = first - earliest > (latest - first).max(MAX_LEAD_SECONDS);
-        let start = if has_break { first } else { earliest };
+        // Cut a long empty start off the axis. By default, snapshots are kept for a year and deltas for a day, so all
+        // changes would otherwise share one bar.
+        let has_break = first_change - earliest > (latest - first_change).max(MAX_LEAD_SECONDS);
+        let start = if has_break { first_change } else { earliest };
         let step = (latest - start) / MAX_BARS + 1;
 
+        // `kind` is an index into each second's counts: 0 for puts, 1 for deletes.
         let series = |kind: usize| {
             let mut bars: Vec<Bar> = Vec::new();
             for (second, counts) in counts.range(start..=latest).filter(|(_, counts)| counts[kind] > 0) {

@@ -55,9 +55,11 @@ struct DecisionRow<'a> {
     repeats: Option<String>,
 }
 
+/// Builds the data that the status page's template displays.
 pub(super) fn of(observed: &Observed) -> View<'_> {
     let Observed { at, status, nodes, timeline, .. } = observed;
 
+    // Show each message once: drop the waits that repeat a problem, and move the first problem to the headline.
     let mut problems = problems(observed);
     let mut waits = render::waits(status);
     waits.retain(|wait| !problems.iter().any(|problem| wait.ends_with(&problem.message)));
@@ -79,6 +81,7 @@ pub(super) fn of(observed: &Observed) -> View<'_> {
         backups: backups::summarize(observed),
         actions: status.acts.iter().map(|line| names.apply(&crate::status::label::line(line))).collect(),
         decisions: decisions(observed, |row| !row.is_routine),
+        // The unfiltered timeline, unless it would equal `decisions`.
         steps: if has_routine_steps { decisions(observed, |_| true) } else { Vec::new() },
         gaps: &timeline.gaps,
         departed: &timeline.departed,

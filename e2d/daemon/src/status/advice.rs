@@ -38,6 +38,10 @@ fn replica_remedy(reason: &Reason, url: &str) -> Option<String> {
     })
 }
 
+/// Returns the lines of advice that `e2d status` shows while the planner waits for `reason`; empty if there is none.
+///
+/// The arms cover the reasons whose advice depends on the cluster's state. The others use the fixed advice of their
+/// reason code.
 fn remedies(world: &World, reason: &Reason) -> Vec<String> {
     let one = |text: &str| vec![text.to_owned()];
     match reason {
@@ -145,8 +149,10 @@ fn reattach(world: &World, node: NodeId) -> Option<String> {
     Some(format!("reattach the disk of node {node} to the machine at {home}"))
 }
 
-/// Lists the unreachable members and how many of them a quorum needs. The disks in `moved` may be clones, so they do
-/// not count as reachable.
+/// Advises how to regain quorum: which members are unreachable, how many must return, and how to recover if their disks
+/// are lost. Returns nothing if a quorum is reachable, or if there is no member to list.
+///
+/// The nodes in `moved` run on disks that may be clones. Such a peer counts neither as reachable nor as lost.
 fn quorum_advice(world: &World, moved: &[NodeId]) -> Vec<String> {
     let Some(lineage) = world.lineage() else { return Vec::new() };
     let is_moved = |member: &&StoredMember| member.node.is_some_and(|node| moved.contains(&node));
@@ -157,21 +163,21 @@ fn quorum_advice(world: &World, moved: &[NodeId]) -> Vec<String> {
     };
 
     let total = lineage.members.len();
-    let present = lineage.members.iter().filter(is_reachable).count();
+    let reachable = lineage.members.iter().filter(is_reachable).count();
     let lost: Vec<&StoredMember> =
         lineage.members.iter().filter(|member| !is_reachable(member) && !is_moved(member)).collect();
-    if lost.is_empty() || quorum::reached(present, total) {
+    if lost.is_empty() || quorum::reached(reachable, total) {
         return Vec::new();
     }
 
-    let named = lost.iter().map(|member| {
+    let descriptions = lost.iter().map(|member| {
         let node = member.node.map_or_else(|| "not managed by e2d".to_owned(), |node| format!("node {node}"));
         format!("member {} ({node}, {})", member.member, member.peer_url)
     });
-    let named: Vec<String> = named.collect();
-    let needed = quorum::majority(total).saturating_sub(present);
+    let descriptions: Vec<String> = descriptions.collect();
+    let needed = quorum::majority(total).saturating_sub(reachable);
     let mut lines = vec![
-        format!("{present} of {total} members are reachable; unreachable: {}", named.join(", ")),
+        format!("{reachable} of {total} members are reachable; unreachable: {}", descriptions.join(", ")),
         format!("restart at least {needed} of those nodes with their disks to regain quorum without data loss"),
     ];
 

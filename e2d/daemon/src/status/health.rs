@@ -37,36 +37,39 @@ pub(crate) fn assess(reply: &StatusReply, now: Timestamp) -> Health {
     problems(reply, now).into_iter().next().unwrap_or_else(healthy)
 }
 
-/// Lists all problems, the most severe first.
+/// Lists all problems in a node's status; none if it is healthy.
+///
+/// Those that make the node unavailable come first. The sort is stable, so they otherwise rank in the order in which
+/// they are added here.
 pub(crate) fn problems(reply: &StatusReply, now: Timestamp) -> Vec<Health> {
-    let mut found: Vec<Health> = daemon(reply).into_iter().chain(alarms(reply)).chain(outage(reply)).collect();
-    let harmful = reply.waiting.iter().filter(|wait| remedy::of(&wait.reason).is_some_and(|row| row.degrades));
-    found.extend(harmful.map(|wait| from_condition(DEGRADED, wait, reply)));
+    let mut problems: Vec<Health> = daemon(reply).into_iter().chain(alarms(reply)).chain(outage(reply)).collect();
+    let degrading_waits = reply.waiting.iter().filter(|wait| remedy::of(&wait.reason).is_some_and(|row| row.degrades));
+    problems.extend(degrading_waits.map(|wait| from_condition(DEGRADED, wait, reply)));
 
     // A rejected certificate comes before the unhealthy member that it explains.
     let (rejected, degraded): (Vec<_>, Vec<_>) =
         reply.degraded.iter().partition(|condition| has_code(condition, &[Run::PeerCertificateRejected]));
-    found.extend(rejected.into_iter().map(|condition| from_condition(DEGRADED, condition, reply)));
-    found.extend(membership(reply));
-    found.extend(reply.store.iter().flat_map(backups));
-    found.extend(degraded.into_iter().map(|condition| from_condition(DEGRADED, condition, reply)));
+    problems.extend(rejected.into_iter().map(|condition| from_condition(DEGRADED, condition, reply)));
+    problems.extend(membership(reply));
+    problems.extend(reply.store.iter().flat_map(backups));
+    problems.extend(degraded.into_iter().map(|condition| from_condition(DEGRADED, condition, reply)));
 
     let persistent = reply.failures.iter().filter(|failure| failure.retrying && failure.count >= PERSISTENT_FAILURES);
     for failure in persistent {
         let message = format!("{} consecutive failures; last error: {}", failure.count, failure.message);
-        found.push(health(DEGRADED, &failure.reason, message));
+        problems.push(health(DEGRADED, &failure.reason, message));
     }
 
-    found.extend(certificates::problems(&reply.certificates, now));
-    found.extend(reply.hold.iter().map(|hold| {
+    problems.extend(certificates::problems(&reply.certificates, now));
+    problems.extend(reply.hold.iter().map(|hold| {
         let message = format!("automatic actions are suspended for {}: {}", duration(hold.seconds), hold.reason);
         health(DEGRADED, Core::HoldActive, message)
     }));
 
     // Settings differ during any rolling change, so callers may tolerate that problem. It must not hide another.
     let settings_differ = Run::BackupSettingsDiffer.to_string();
-    found.sort_by_key(|problem| (problem.state != UNAVAILABLE, problem.reason == settings_differ));
-    found
+    problems.sort_by_key(|problem| (problem.state != UNAVAILABLE, problem.reason == settings_differ));
+    problems
 }
 
 /// Returns a problem with the next command of its code.
@@ -141,7 +144,9 @@ fn alarms(reply: &StatusReply) -> impl Iterator<Item = Health> {
     })
 }
 
-/// Explains why this node does not serve clients.
+/// Explains why this node does not serve clients, with the most specific cause that is known.
+///
+/// Returns `None` if it does serve, or if it is a spare (a standby node without etcd) and some member serves.
 fn outage(reply: &StatusReply) -> Option<Health> {
     if reply.stopping {
         return Some(with_next(health(UNAVAILABLE, Core::ShuttingDown, "e2d is shutting down"), ""));
@@ -159,7 +164,7 @@ fn outage(reply: &StatusReply) -> Option<Health> {
     }
 
     let degraded = |code: Run| reply.degraded.iter().find(|condition| has_code(condition, &[code]));
-    // A joining member that its peers reject crash-loops.
+    // A joining member that its peers reject crash-loops, so the rejection is the root cause, unless the disk is full.
     let rejected = if full_disk::is_cause(reply) { None } else { degraded(Run::PeerCertificateRejected) };
     if let Some(cause) = rejected.or(degraded(Run::EtcdCrashLoop)).or(reply.waiting.first()) {
         return Some(from_condition(UNAVAILABLE, cause, reply));
@@ -183,6 +188,10 @@ fn outage(reply: &StatusReply) -> Option<Health> {
     Some(health(UNAVAILABLE, Code::EtcdNotServing, format!("{state}{detail}")))
 }
 
+/// Lists a problem for each unhealthy voter, and one if the cluster has fewer voters than configured.
+///
+/// A spare (a standby node without etcd) can only count the peers that serve. A member that is not serving reports
+/// nothing here, because its outage is reported separately.
 fn membership(reply: &StatusReply) -> Vec<Health> {
     let voters = || reply.members.iter().filter(|member| member.started && !member.learner);
     let problem = |member: &Member| {
@@ -197,7 +206,7 @@ fn membership(reply: &StatusReply) -> Vec<Health> {
         Some(health(DEGRADED, code, Names::of(reply).apply(&message)))
     };
 
-    let (mut found, count) = if is_spare(reply) {
+    let (mut problems, count) = if is_spare(reply) {
         (Vec::new(), serving_peers(reply))
     } else if reply.serves && reply.etcd == "open" {
         (voters().filter_map(problem).collect(), voters().count())
@@ -206,15 +215,16 @@ fn membership(reply: &StatusReply) -> Vec<Health> {
     };
 
     let wanted = reply.members_wanted as usize;
+    // A count of zero is an outage, not a degraded cluster.
     let lacks_voters = (1..wanted).contains(&count);
     if lacks_voters {
         let is_drained = reply.waiting.iter().any(|wait| has_code(wait, &[Core::NodeDrained]));
         let is_joining = !is_drained && (is_spare(reply) || reply.members.len() > count);
         let step = if is_joining { "a replacement is pending" } else { "start a replacement node" };
         let message = format!("the cluster has {count} of {wanted} voting members; {step}");
-        found.push(health(DEGRADED, Code::MembersMissing, message));
+        problems.push(health(DEGRADED, Code::MembersMissing, message));
     }
-    found
+    problems
 }
 
 fn backups(store: &Store) -> Vec<Health> {

@@ -51,10 +51,13 @@ impl PublishedState {
 }
 
 /// Builds the status that the reconciler publishes after each plan.
+///
+/// `world` is what this node has observed, and `report` has the actions and waits that the planner chose from it.
 pub(crate) fn collect(daemon: Daemon<'_>, world: &World, report: &Report, metrics: &Stats) -> StatusReply {
     let status = world.status();
     let actions = report.lines.iter().filter(|line| matches!(line.verdict, Verdict::Act(_)));
     let (waits, waiting) = waits(world, report).into_iter().unzip();
+    // An etcd that is not serving may still name a former leader.
     let leader = if world.serves() { status.and_then(|status| status.leader) } else { None };
 
     let mut advice = advice(world, report, daemon.replica.as_ref().map_or("", |replica| &replica.url));
@@ -122,11 +125,13 @@ pub(crate) fn collect(daemon: Daemon<'_>, world: &World, report: &Report, metric
         }),
     };
 
+    // A full disk causes other symptoms, so its advice comes first.
     if full_disk::is_cause(&reply) {
         let data_dir = &daemon.config.site.data_dir;
         reply.advice.insert(0, full_disk::advice(camino::absolute_utf8(data_dir).as_ref().unwrap_or(data_dir)));
     }
 
+    // Replace the member and node IDs in the messages with names.
     if !reply.waits.is_empty() || !reply.degraded.is_empty() {
         let names = Names::of(&reply).with(world.lineage());
         let conditions = reply.waiting.iter_mut().chain(&mut reply.degraded).map(|condition| &mut condition.message);
@@ -137,8 +142,10 @@ pub(crate) fn collect(daemon: Daemon<'_>, world: &World, report: &Report, metric
     reply
 }
 
-/// Lists the waits of the plan, of EC2, of this instance's termination and of other blocked states. Each is given as
-/// text and as a condition with a reason code.
+/// Lists what this node is waiting for or blocked by: the planner's waits, then those of EC2, upgrades and fencing.
+///
+/// Each is returned as a line of text and as a condition with a reason code. A node that is shutting down for its
+/// instance's termination reports only the planner's waits and that fact.
 fn waits(world: &World, report: &Report) -> Vec<(String, Condition)> {
     let planned = report.lines.iter().filter_map(|line| match &line.verdict {
         Verdict::Wait(reason) => {
@@ -154,7 +161,7 @@ fn waits(world: &World, report: &Report) -> Vec<(String, Condition)> {
         return planned.chain([wait("termination", Code::ShuttingDown, message)]).collect();
     }
 
-    // The first wait is reported as the cause of an outage.
+    // The first wait is reported as the cause of an outage, so an abandoned restore goes before the planner's waits.
     let mut waits = Vec::new();
     if let Some(why) = operator::abandoned::find(world) {
         waits.push((format!("restore: {why}"), condition(super::code::Code::RestoreAbandoned, why.to_string())));
@@ -275,6 +282,8 @@ fn client_url(world: &World, member: &e2d_core::observe::Member) -> String {
     reported.map(|state| state.client_url.clone()).unwrap_or_default()
 }
 
+/// Lists the gossip peers for the status. If a peer has not gossiped its state yet, only its ID, address and liveness
+/// are set.
 fn peers(world: &World) -> Vec<Peer> {
     let convert = |(node, peer): (&e2d_core::base::id::NodeId, &e2d_core::observe::Peer)| {
         let reported = peer.word.as_ref();
@@ -300,6 +309,7 @@ fn peers(world: &World) -> Vec<Peer> {
             revision: progress.revision.0,
             serves: reported.map(|_| progress.serves),
             leads: progress.leads,
+            // An e2d that does not gossip its versions is too old for relayed admin calls.
             accepts_relay: reported.map(|state| state.versions.is_some()),
         }
     };
@@ -307,6 +317,7 @@ fn peers(world: &World) -> Vec<Peer> {
     world.peers.iter().map(convert).collect()
 }
 
+/// Builds the backup store's part of the status from the last poll of the store and this node's own statistics.
 fn store(url: String, world: &World, metrics: &Stats) -> Store {
     let error = world.trouble.as_ref().map(|seen| &seen.value);
     let view = world.store.as_ref().map(|seen| &seen.value);
@@ -315,6 +326,7 @@ fn store(url: String, world: &World, metrics: &Stats) -> Store {
     let age = |taken| u64::try_from(Timestamp::now().duration_since(taken).as_secs()).unwrap_or_default();
     let store = backups::summary(snapshots, world.lineage());
 
+    // `not_recorded` explains why changes are not being backed up. A reason in the statistics takes precedence.
     let is_broken = deltas::stream_to_write(world).is_some() && !deltas::are_restorable(world);
     let not_recorded = if is_broken && metrics.not_recorded.is_empty() {
         "the delta chain is broken until the next snapshot".to_owned()
@@ -322,7 +334,8 @@ fn store(url: String, world: &World, metrics: &Stats) -> Store {
         metrics.not_recorded.clone()
     };
 
-    // Count the deltas that this node wrote since it last polled the store.
+    // How far a restore would reach. If the audit found lost backups, its result decides. Otherwise, include the deltas
+    // that this node wrote since it last polled the store.
     let recorded = metrics.changes.map_or(0, |changes| changes.through.0);
     let reaches_revision = match audit::loss(world) {
         Some(loss) => loss.restorable.unwrap_or_default().0,
@@ -335,6 +348,7 @@ fn store(url: String, world: &World, metrics: &Stats) -> Store {
         reason: error.map(|error| error.code().to_string()).unwrap_or_default(),
         left_out: metrics.left_out,
         restorable: metrics.restorable,
+        // The snapshots that this node cannot open.
         closed: view.map_or(0, |view| u32::try_from(view.closed.len()).unwrap_or(u32::MAX)),
         not_recorded,
         newest_age_seconds: metrics.verified_at.map(age),

@@ -21,14 +21,19 @@ pub(crate) enum State {
 }
 
 impl State {
-    /// Combines Raft contact, which only the leader observes, with what the member's node reports in gossip.
+    /// Determines an etcd member's health, as the node that produced `reply` sees it.
+    ///
+    /// Combines what the member's node reports in gossip with `member.present`, which says whether it has Raft contact.
+    /// Only the leader observes that; it is `None` elsewhere.
     pub(crate) fn of(member: &Member, reply: &StatusReply) -> Self {
         if !member.started {
             return Self::NotStarted;
         }
+        // The entry comes from the member list saved on disk, which may be outdated.
         if member.remembered {
             return Self::Unknown;
         }
+        // Its keyspace hash differs from that of the majority.
         if member.in_doubt {
             return Self::Diverged;
         }
@@ -44,8 +49,10 @@ impl State {
         match (peer, member.present) {
             // A new leader has not counted any Raft traffic yet, so the peer's own report takes precedence.
             (Some(peer), present) if is_serving(peer) && peer.serves.or(present) != Some(false) => Self::Up,
+            // The node is alive, but has not gossiped its state yet.
             (Some(peer), _) if peer.etcd.is_empty() => Self::Unknown,
             (Some(_), _) => Self::NotServing,
+            // etcd has Raft contact, but the e2d that should supervise it is not alive in gossip.
             (None, Some(true)) if node.is_some() => Self::Unsupervised,
             (None, Some(true)) => Self::Up,
             (None, None) if node.is_none() => Self::Unknown,

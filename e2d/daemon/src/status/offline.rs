@@ -33,8 +33,11 @@ const FROM_LINEAGE: &str = "last known list, from the local copy of the lineage 
 const FROM_STORE: &str = "last known list, from the backup store (newer than the local one)";
 const UNKNOWN: &str = "unknown";
 
-/// Returns the status and the source of its member list, or `None` if there is no data directory.
-/// `cause` is why the daemon did not respond.
+/// Builds the status from the disk and the backup store when the daemon does not respond. `cause` is why it does not.
+/// The store is read only if `is_store_known`.
+///
+/// Returns the status and a label for the source of its member list. Returns `None` if there is no data directory,
+/// unless an unmounted data disk explains that.
 pub(crate) async fn collect(site: &Site, is_store_known: bool, cause: Code) -> Option<(StatusReply, &'static str)> {
     let data_dir = camino::absolute_utf8(&site.data_dir).ok()?;
     let unmounted = mount::check(site).err();
@@ -43,7 +46,7 @@ pub(crate) async fn collect(site: &Site, is_store_known: bool, cause: Code) -> O
     }
 
     let url = if is_store_known { site.store.clone() } else { StoreUrl::None };
-    let (store, stored) = read_store(&Site { store: url.clone(), ..site.clone() }).await.unzip();
+    let (store, stored_lineage) = read_store(&Site { store: url.clone(), ..site.clone() }).await.unzip();
     let mut reply = tokio::task::spawn_blocking(move || read_disk(&data_dir, &url)).await.ok()?;
 
     let cause = match (unmounted, cause) {
@@ -65,13 +68,16 @@ pub(crate) async fn collect(site: &Site, is_store_known: bool, cause: Code) -> O
 
     // `read_disk` has already reported an unreadable file.
     let recall = disk::recall(&site.data_dir).unwrap_or_default();
-    let (recorded, source) = members(&recall, stored.flatten().as_ref());
+    let (recorded, source) = members(&recall, stored_lineage.flatten().as_ref());
     let members = recorded.iter().map(convert::remembered).collect();
     let waits = reply.waiting.iter().map(|wait| wait.message.clone()).collect();
     Some((StatusReply { members, store, waits, ..reply }, source))
 }
 
+/// Builds the part of the status that the data directory reveals while the daemon is down. Errors do not fail it: they
+/// are listed in `waiting`.
 fn read_disk(data_dir: &Utf8Path, store: &StoreUrl) -> StatusReply {
+    // etcd can outlive the daemon, so look for a process that uses the data directory.
     let (etcd, problem) = match child::user_of(data_dir) {
         Ok(None) => ("stopped", None),
         Ok(Some(user)) => {
@@ -102,6 +108,8 @@ fn read_disk(data_dir: &Utf8Path, store: &StoreUrl) -> StatusReply {
             return reply;
         }
     };
+
+    // A hold suspends automatic actions. Loading and reading it at the same moment gives its saved remaining time.
     let mut hold_state = HoldState::default();
     if let Some(hold) = hold {
         hold_state.merge(hold, Moment::default());
@@ -140,14 +148,19 @@ fn describe_data(data_dir: &Utf8Path, store: &StoreUrl) -> String {
 }
 
 /// Summarizes the backup store and returns its lineage object. Ownership is not verified: that needs the cluster's key.
+///
+/// Returns `None` if no store is configured or it cannot be opened. A read error or a timeout is reported in the
+/// summary.
 async fn read_store(site: &Site) -> Option<(Store, Option<Lineage>)> {
     let store = crate::store::open(site).ok()??;
     let keys = crate::store::keys(site).unwrap_or_default();
 
-    let mut stored = None;
+    // Set from inside the future, so that it is kept even if the listing then fails or times out.
+    let mut stored_lineage = None;
     let read = async {
         if let Some(object) = lineage::read(&*store).await.map_err(|error| classify_error(&error))? {
-            stored = Some(Lineage::decode(&object.bytes).map_err(|error| StorePollError::Malformed(chain(&error)))?.0);
+            stored_lineage =
+                Some(Lineage::decode(&object.bytes).map_err(|error| StorePollError::Malformed(chain(&error)))?.0);
         }
         catalogue::read(&store, &keys).await.map_err(|error| classify_error(&error))
     };
@@ -159,18 +172,18 @@ async fn read_store(site: &Site) -> Option<(Store, Option<Lineage>)> {
         Err(error) => Store { url, trouble: error.to_string(), reason: error.code().to_string(), ..Store::default() },
         Ok(contents) => {
             let now = jiff::Timestamp::now();
-            let drilled = backups::last_drill(&contents, stored.as_ref().map(|object| object.lineage), now);
+            let drilled = backups::last_drill(&contents, stored_lineage.as_ref().map(|object| object.lineage), now);
             Store {
                 url,
-                lineage: stored.as_ref().map(convert::lineage),
-                restorable: backups::restorable(&contents, stored.as_ref()),
+                lineage: stored_lineage.as_ref().map(convert::lineage),
+                restorable: backups::restorable(&contents, stored_lineage.as_ref()),
                 drill: drilled.map(|drilled| backups::drill_status(&drilled, now)),
                 closed: u32::try_from(contents.unreadable.len()).unwrap_or(u32::MAX),
-                ..backups::summary(&snapshots(&contents), stored.as_ref())
+                ..backups::summary(&snapshots(&contents), stored_lineage.as_ref())
             }
         }
     };
-    Some((summary, stored))
+    Some((summary, stored_lineage))
 }
 
 /// Picks the most recent saved member list, and names its source.

@@ -11,7 +11,8 @@ use std::collections::BTreeSet;
 /// Remaining validity below which a certificate is listed.
 const EXPIRY_NOTICE_SECONDS: i64 = 30 * 24 * 3600;
 
-/// Renders the health line, the details, the tables and the next command. `source` is where a saved member list is from.
+/// Renders the output of `e2d status`: the health headline, the details, the member and peer tables, and the commands
+/// to run next. `source` says where the member list is from, if it is a saved one.
 pub(crate) fn status(reply: &StatusReply, source: &str, now: Timestamp) -> String {
     let Health { state, reason, message, next } = reply.health.clone().unwrap_or_else(|| health::assess(reply, now));
     let cause = if reason.is_empty() { message } else { format!("{reason}: {message}") };
@@ -31,6 +32,7 @@ pub(crate) fn status(reply: &StatusReply, source: &str, now: Timestamp) -> Strin
     if !reply.resize.is_empty() {
         lines.add("pending", &reply.resize);
     }
+
     // List the problems that neither the headline nor a wait shows in full.
     let mut printed: BTreeSet<String> = waits(reply).into_iter().collect();
     for Health { reason, message, .. } in health::problems(reply, now) {
@@ -39,14 +41,21 @@ pub(crate) fn status(reply: &StatusReply, source: &str, now: Timestamp) -> Strin
             lines.add("problem", &problem);
         }
     }
+
     let commands: Vec<&str> = reply.fixes.iter().map(|fix| fix.command.as_str()).chain([next.as_str()]).collect();
     lines.plan(reply, &commands);
 
     let mut sections = vec![headline + "\n", lines.0];
-    sections.extend((!reply.members.is_empty()).then(|| member_list(reply, source)));
-    sections.extend((!reply.peers.is_empty()).then(|| members::peer_table(&reply.peers)));
+    if !reply.members.is_empty() {
+        sections.push(member_list(reply, source));
+    }
+    if !reply.peers.is_empty() {
+        sections.push(members::peer_table(&reply.peers));
+    }
     sections.extend(fixes(reply, &next, &commands));
-    sections.extend((!next.is_empty()).then(|| format!("Next: {next}\n")));
+    if !next.is_empty() {
+        sections.push(format!("Next: {next}\n"));
+    }
     sections.join("\n")
 }
 
@@ -144,6 +153,8 @@ impl Lines {
         }
     }
 
+    /// Adds the status lines of this node, its etcd and its database. If the daemon is down, shows what is on disk
+    /// instead.
     fn node(&mut self, reply: &StatusReply) {
         let StatusReply { node, name, phase, etcd_version, role, term, index, revision, .. } = reply;
         if reply.down {
@@ -169,7 +180,8 @@ impl Lines {
         }
 
         if let Some(Database { bytes, used_bytes, quota_bytes, full_in_seconds }) = reply.database {
-            let (size, used) = (BinaryBytes(bytes), BinaryBytes(used_bytes));
+            let size = BinaryBytes(bytes);
+            let used = BinaryBytes(used_bytes);
             let quota = if quota_bytes > 0 { format!(" of {} quota", BinaryBytes(quota_bytes)) } else { String::new() };
             let full = full_in_seconds.map(|left| format!("; full in {} at the current growth rate", duration(left)));
             self.add("database", &format!("{size}{quota}, {used} in use{}", full.unwrap_or_default()));
@@ -193,6 +205,8 @@ impl Lines {
         }
     }
 
+    /// Adds the status lines of the backup store, its replica and the last restore drill. A line with an empty label
+    /// continues the one above.
     fn store(&mut self, store: &Store) {
         let Store { verified, archives, closed, left_out, newest_epoch, newest_revision, reaches_revision, .. } = store;
         self.add("backups", &store.url);

@@ -17,28 +17,33 @@ const SNAPSHOT_DIGITS: usize = 12;
 pub(crate) struct DisplayNames(BTreeMap<String, String>);
 
 impl DisplayNames {
+    /// Maps the node IDs, member IDs and full member names in the status and the events to short display names.
+    ///
+    /// A full name is a label, a dash and the node ID. It is shortened to the label, plus the start of the node ID if
+    /// that is ambiguous. A name of any other form is kept.
     pub(super) fn of(status: &StatusReply, events: &[Event]) -> Self {
-        let mut known = vec![(status.node.clone(), status.name.clone())];
-        known.extend(status.peers.iter().map(|peer| (peer.node.clone(), peer.name.clone())));
-        known.extend(status.members.iter().map(|member| (member.id.clone(), member.name.clone())));
+        let mut ids_and_names = vec![(status.node.clone(), status.name.clone())];
+        ids_and_names.extend(status.peers.iter().map(|peer| (peer.node.clone(), peer.name.clone())));
+        ids_and_names.extend(status.members.iter().map(|member| (member.id.clone(), member.name.clone())));
+        // The events also name members that have since been removed.
         for event in events {
             if let Some(Note::Member { id, name }) = event.entry.note() {
-                known.push((id, name));
+                ids_and_names.push((id, name));
             }
         }
-        known.retain(|(id, name)| !id.is_empty() && !name.is_empty());
+        ids_and_names.retain(|(id, name)| !id.is_empty() && !name.is_empty());
 
         let is_live =
             |node: &str| node == status.node || status.peers.iter().any(|peer| peer.alive && peer.node == node);
         let mut names = BTreeMap::new();
-        for (id, name) in &known {
+        for (id, name) in &ids_and_names {
             let Some((label, node)) = split(name) else {
                 names.insert(id.clone(), name.clone());
                 continue;
             };
 
-            // A replacement often reuses the name. The live node keeps it, and its predecessor gets a suffix.
-            let all = known.iter().filter_map(|(_, name)| split(name));
+            // A replacement often reuses the label. Among nodes that share one, only a sole live node gets no suffix.
+            let all = ids_and_names.iter().filter_map(|(_, name)| split(name));
             let mut namesakes = all.filter(|(other_label, other)| *other_label == label && *other != node);
             let needs_suffix = namesakes.any(|(_, other)| is_live(other) || !is_live(node));
             let short = if needs_suffix { format!("{label}-{}", &node[..SUFFIX_DIGITS]) } else { label.to_owned() };

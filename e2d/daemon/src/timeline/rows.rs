@@ -109,15 +109,18 @@ fn ids(message: &str) -> impl Iterator<Item = &str> {
     message.split(|c: char| !c.is_ascii_alphanumeric()).filter(|word| is_id(word))
 }
 
-/// Builds the rows of the node `name`, oldest first. `is_partial` means that its log may have older entries.
+/// Condenses the decision log of the node `name` into timeline rows, oldest first: one per wait, and one per run of
+/// equal entries. `is_partial` means that the node may have older entries than those in `log`.
 pub(super) fn build(name: &str, log: Vec<Entry>, is_partial: bool) -> Vec<Row> {
     let mut rows: Vec<Row> = Vec::new();
     for entry in log {
+        // A note gets no row, but may mark the end of earlier waits.
         if entry.is_note() {
             end_waits(&mut rows, &entry);
             continue;
         }
 
+        // A wait that restarts right after it ended is the same wait, so reopen its row.
         if let Some(row) = rows.iter_mut().rfind(|row| row.is_resumed_by(&entry)) {
             row.entry = entry;
             row.state = State::Waited;
@@ -125,7 +128,7 @@ pub(super) fn build(name: &str, log: Vec<Entry>, is_partial: bool) -> Vec<Row> {
             continue;
         }
 
-        // The waits between the attempts of a retry loop do not interrupt the run.
+        // Count a repeat of the previous row in that row. For a failure, look past the waits between its retries.
         let state = State::of(&entry);
         let previous = rows.iter_mut().rfind(|row| state != State::Failed || !row.entry.is_wait());
         if let Some(row) = previous.filter(|row| row.state == state && row.is_repeated_by(&entry)) {
@@ -134,7 +137,7 @@ pub(super) fn build(name: &str, log: Vec<Entry>, is_partial: bool) -> Vec<Row> {
             continue;
         }
 
-        // Each track can have had one wait in progress at the oldest entry.
+        // The planner has at most one wait per track, so only that many rows can have begun before the oldest entry.
         let is_partial = is_partial && rows.len() < TRACKS.len();
         let since = entry.at;
         rows.push(Row {

@@ -74,7 +74,10 @@ async fn current_waits(daemon: Option<AdminClient<Channel>>, nodes: &[Node]) -> 
 }
 
 impl Summary {
-    /// `limit` is the number of entries that each node was asked for.
+    /// Condenses the decision logs of all nodes into one list of rows in time order, with names in place of IDs.
+    ///
+    /// `waits` has what each node is waiting for now, which decides whether a wait without a logged end is ongoing.
+    /// `limit` is the number of entries that each node was asked for; a log of that length may be truncated.
     pub(crate) fn of(
         timeline: Timeline,
         status: &StatusReply,

@@ -16,7 +16,9 @@ const QUERY_TIMEOUT: Duration = Duration::from_secs(5);
 const MIN_POLL_INTERVAL: Duration = Duration::from_millis(5);
 const MAX_POLL_INTERVAL: Duration = Duration::from_millis(250);
 
-/// Runs a call on `peer`, and returns the reply body.
+/// Relays an admin API call to `peer` through gossip queries, and returns the reply body.
+///
+/// The reply is fetched in parts. The call is sent only once: after a lost reply, the peer may have run it.
 pub(super) async fn send(session: &GossipSession, peer: &Peer, call: Call) -> Result<Bytes, Status> {
     let name = if peer.name.is_empty() { &peer.node } else { &peer.name };
     let too_old = || {
@@ -31,18 +33,19 @@ pub(super) async fn send(session: &GossipSession, peer: &Peer, call: Call) -> Re
     let Some((process, gossip)) = route else {
         return Err(with_reason(Status::unavailable(format!("e2d on {name} is unreachable")), Code::PeerUnreachable));
     };
-    let lost = |error: &dyn std::fmt::Display| {
+    let no_reply = |error: &dyn std::fmt::Display| {
         let message = format!("no reply from e2d on {name}, which may have run the request: {error}");
         with_reason(Status::unavailable(message), Code::PeerUnreachable)
     };
 
+    // The boot ID addresses the query to the peer's current e2d process.
     let mut query = Query { id: rand::random(), boot: process.boot.0, call: Some(call), offset: 0 };
     let mut body = Vec::new();
-    let mut pause = MIN_POLL_INTERVAL;
+    let mut poll_interval = MIN_POLL_INTERVAL;
     while body.len() <= MAX_REPLY_BYTES {
         let (_, part) =
-            gossip.ask(process.addr, query.to_bytes(), QUERY_TIMEOUT).await.map_err(|error| lost(&error))?;
-        let part = Part::decode(part).map_err(|error| lost(&error))?;
+            gossip.ask(process.addr, query.to_bytes(), QUERY_TIMEOUT).await.map_err(|error| no_reply(&error))?;
+        let part = Part::decode(part).map_err(|error| no_reply(&error))?;
         if let Some(status) = part.error() {
             return Err(if status.code() == tonic::Code::Unimplemented { too_old() } else { status });
         }
@@ -55,13 +58,14 @@ pub(super) async fn send(session: &GossipSession, peer: &Peer, call: Call) -> Re
         // Only the first query carries the call. Later ones poll for the rest of the reply.
         query.call = None;
         query.offset = body.len() as u64;
+        // An empty part means that the call is still running.
         if part.body.is_empty() {
-            tokio::time::sleep(pause).await;
-            pause = MAX_POLL_INTERVAL.min(pause * 2);
+            tokio::time::sleep(poll_interval).await;
+            poll_interval = MAX_POLL_INTERVAL.min(poll_interval * 2);
         }
     }
 
-    Err(lost(&"the reply is too large"))
+    Err(no_reply(&"the reply is too large"))
 }
 
 /// Returns the gossip entry, with the boot ID, of the e2d process that is running on `peer`.

@@ -40,7 +40,10 @@ impl Target {
         Some(if name == LEADER { Self::Leader } else { Self::Node(name.into_owned()) })
     }
 
-    /// Returns the peer to relay to, or `None` if the target is this node.
+    /// Finds the node that should handle an admin call: the leader's, or one given by member ID, name or node ID.
+    ///
+    /// Returns the peer to relay to, or `None` to handle the call locally, because this node is the target or no leader
+    /// is known. Fails if the target does not exist or is unreachable.
     pub(super) fn resolve<'a>(&self, status: &'a StatusReply) -> Result<Option<&'a Peer>, Status> {
         let is_leader_named = status.members.iter().any(|member| member.id == status.leader && !member.name.is_empty());
         let wanted = match self {
@@ -54,6 +57,7 @@ impl Target {
             }
         };
 
+        // Peers are listed by node ID, so a member ID must first be translated to the member's name.
         let member = status.members.iter().find(|member| member.id == *wanted);
         let wanted = match member {
             Some(member) if !member.name.is_empty() => &member.name,
@@ -72,6 +76,7 @@ impl Target {
             None if !is_member => {
                 Err(with_reason(Status::not_found(format!("this cluster has no node {wanted}")), Core::MemberNotFound))
             }
+            // The peer is down, or it is an etcd member that gossip does not know.
             _ => {
                 let remedy = if *self == Self::Leader { ", or move leadership with `e2d take-over`" } else { "" };
                 let message = format!("e2d on {wanted} is unreachable; start it{remedy}");

@@ -29,10 +29,14 @@ pub(super) struct DiffArgs {
 }
 
 impl DiffArgs {
+    /// Runs `e2d keys diff`: prints the keys under a prefix that were added, changed or deleted between two points in
+    /// time. Both states are read from the backups.
     pub(super) async fn run(&self, args: &KeysArgs, history: &mut History) -> Result<(), Failure> {
-        let range = args.range(&self.prefix, true)?;
+        let is_prefix = true;
+        let range = args.range(&self.prefix, is_prefix)?;
         let from = self.revision.resolve(history, self.revision.or(self.from)?).await?;
         let to = self.revision.resolve(history, self.to).await?;
+        // Fail before the first download if the backups do not cover `to`.
         history.check_revision(to).await?;
 
         let mut old = history.state(from, &range).await?;
@@ -44,11 +48,13 @@ impl DiffArgs {
 
         // Walk both states in key order.
         while let Some(key) = old.peek().into_iter().chain(new.peek()).map(|put| &put.key).min().cloned() {
+            // The key's last put in each state, or `None` where the key does not exist.
             let puts = [old.take(&key)?, new.take(&key)?];
             let (change, count) = match &puts {
                 [None, _] => ("added", &mut added),
                 [_, None] => ("deleted", &mut deleted),
                 [Some(before), Some(after)] => {
+                    // A key that was rewritten with the same value and lease has not changed.
                     let is_unchanged =
                         before == after || (before.lease == after.lease && old.value(before)? == new.value(after)?);
                     if is_unchanged {
@@ -59,11 +65,11 @@ impl DiffArgs {
             };
             *count += 1;
 
-            let object = || {
+            let json_row = || {
                 let [before, after] = puts.map(|put| put.map(|put| put_json(&put, None)));
                 with_key(json!({"change": change, "before": before, "after": after}), &key)
             };
-            rows.push(|| format!("{change:7}  {}", escape(&key)), object);
+            rows.push(|| format!("{change:7}  {}", escape(&key)), json_row);
         }
 
         rows.finish(&json!({"from_revision": from, "to_revision": to}))?;

@@ -35,6 +35,10 @@ pub(super) struct LogArgs {
 }
 
 impl LogArgs {
+    /// Runs `e2d keys log`: prints the puts and deletes of the selected keys, and any cluster restores, from the
+    /// backups.
+    ///
+    /// Starts after `--since` or `--revision`, or else as far back as the backups go without a gap.
     pub(super) async fn run(&self, args: &KeysArgs, history: &mut History) -> Result<(), Failure> {
         let range = args.range(&self.key, self.prefix)?;
         let since = self.revision.or(self.since)?;
@@ -45,14 +49,15 @@ impl LogArgs {
         };
 
         let mut rows = Rows::new(args.output, "events", "TIME                     REVISION  EVENT       BYTES  KEY");
-        let print = |time, event: Event| {
+        let print_event = |time, event: Event| {
             let is_filtered_out = self.deleted && matches!(&event, Event::Change(change, _) if !change.is_delete);
             if !is_filtered_out {
                 rows.push(|| line(time, &event), || object(time, &event));
             }
         };
         let detail = if self.values { Detail::Values } else { Detail::Changes };
-        let until = history.log(after, &range, detail, print).await;
+        let until = history.log(after, &range, detail, print_event).await;
+        // On an error, still show the events that were read before it.
         let until = until.inspect_err(|_| rows.flush())?;
 
         if rows.is_empty() {
@@ -64,6 +69,7 @@ impl LogArgs {
         }
         rows.finish(&json!({"from_revision": after, "to_revision": until}))?;
 
+        // A cluster starts at revision 1, so a later default start means that older changes are unavailable.
         let is_truncated = since.is_none() && after.0 > 1;
         let limit = if is_truncated { "; the deltas just before these are expired or missing" } else { "" };
         note(&format!("searched the changes from revision {after} to {until}{limit}"));

@@ -76,6 +76,11 @@ struct Plan {
 }
 
 impl RestoreArgs {
+    /// Runs `e2d keys restore`: returns the selected keys of the running cluster to an earlier state from the backups.
+    ///
+    /// Without `--yes`, prints the plan and the command that applies it. With `--yes`, writes the keys in batches and
+    /// prints the command that undoes that. A key that has changed since the plan's revision is skipped as a conflict,
+    /// and the command fails after restoring the others.
     pub(super) async fn run(&self, args: &KeysArgs, site: &Site, history: &mut History) -> Result<(), Failure> {
         let range = args.range(&self.key, self.prefix)?;
         self.check_not_kubernetes(&range.start)?;
@@ -87,10 +92,13 @@ impl RestoreArgs {
         let mut past = history.state(revision, &range).await?;
         let mut plan = self.plan(history, &mut live, &mut past, &range).await?;
 
+        // `plan.revision` is the cluster's revision before any write. An undo is a restore to that revision, limited to
+        // the keys that are still as this restore left them.
         let has_writes = plan.actions.iter().any(|action| action.is_write());
         let command = |revision, policy, matching| self.command(args, &range, revision, policy, matching);
-        let reverse = Policy::undoing(|action| plan.actions.contains(&action));
-        let undo = if has_writes && self.yes { Some(command(plan.revision, reverse, Some(revision.0))) } else { None };
+        let undo_policy = Policy::undoing(|action| plan.actions.contains(&action));
+        let undo =
+            if has_writes && self.yes { Some(command(plan.revision, undo_policy, Some(revision.0))) } else { None };
         let next = if has_writes && !self.yes {
             let again = command(revision.0, self.policy, self.matching_revision);
             Some(format!("{again} --preview-revision {} --yes", plan.revision))
@@ -99,6 +107,7 @@ impl RestoreArgs {
         };
 
         if let Some(undo) = &undo {
+            // An undo reads the backups, so they must have the current values before those are replaced.
             let is_destructive = plan.actions.contains(&Action::Overwrite) || plan.actions.contains(&Action::Delete);
             if is_destructive {
                 wait_for_backup(site, plan.revision).await?;
@@ -140,6 +149,11 @@ impl RestoreArgs {
         Ok(())
     }
 
+    /// Compares the keys in the backup (`past`) with the running cluster (`live`), and chooses an action for each key
+    /// that differs. Writes nothing to etcd.
+    ///
+    /// The cluster is read at `--preview-revision` if that is set. Fails if a Kubernetes key would be written without
+    /// `--force`.
     async fn plan(
         &self,
         history: &mut History,
@@ -147,11 +161,14 @@ impl RestoreArgs {
         past: &mut State,
         range: &KeyRange,
     ) -> Result<Plan, Failure> {
+        // With --matching-revision, only keys that are now as they were at that revision qualify. This keeps an undo
+        // from overwriting later writes.
         let mut required = match self.matching_revision {
             Some(revision) => Some(history.state(Revision(revision), range).await?),
             None => None,
         };
         let mut scan = live.scan(range, self.preview_revision).await?;
+        // The steps may not fit into memory, so they go to a temporary file.
         let mut steps = Sorter::new(&history.scratch);
         let mut actions = BTreeSet::new();
 
@@ -161,6 +178,7 @@ impl RestoreArgs {
         {
             let put = past.take(&key)?;
             let current = scan.take(live, &key).await?;
+            // Volatile keys are never restored.
             if key.starts_with(VOLATILE_PREFIX.as_bytes()) {
                 continue;
             }
@@ -183,6 +201,7 @@ impl RestoreArgs {
             }
 
             actions.insert(action);
+            // The write is a compare-and-swap on this revision. 0 means that the key must not exist.
             let expected_revision = current.map_or(0, |current| current.mod_revision);
             let step = Step { key, action: action.into(), past: put, expected_revision, is_lease_expired };
             steps.push(step).map_err(HistoryError::File)?;

@@ -71,7 +71,9 @@ impl UsageArgs {
         Ok(())
     }
 
-    /// Returns the totals, largest first, and the number of seconds over which writes were counted.
+    /// Adds up, per key prefix, the keys and bytes in the `latest` backup and the writes in the `WINDOW` before it.
+    ///
+    /// Returns the totals, largest first, and the number of seconds (at least 1) over which writes were counted.
     async fn count(
         &self,
         history: &mut History,
@@ -79,36 +81,40 @@ impl UsageArgs {
         latest: Point,
     ) -> Result<(Sorted<Usage>, u64), HistoryError> {
         let size = |change: &Change| change.key.len() as u64 + change.value_bytes;
-        let empty = |change: &Change| Usage {
+        let zero_usage = |change: &Change| Usage {
             prefix: group(&change.key, range.start.len(), self.depth).into(),
             ..Usage::default()
         };
 
+        // Collect one record per key and one per write. They are sorted on disk, because they may not fit into memory.
         let mut parts = Sorter::new(&history.scratch);
         let mut state = history.state(latest.revision, range).await?;
         while let Some(put) = state.next()? {
-            parts.push(Usage { keys: 1, bytes: size(&put), ..empty(&put) })?;
+            parts.push(Usage { keys: 1, bytes: size(&put), ..zero_usage(&put) })?;
         }
 
+        // If the window's start cannot be found in the backups, use the available log, timed from its first event.
         let (after, mut start) = match history.point_at(Some(latest.time - WINDOW)).await {
             Ok(point) => (point.revision, Some(latest.time - WINDOW)),
             Err(HistoryError::NotCovered { .. } | HistoryError::Clock { .. }) => (history.log_start().await?, None),
             Err(error) => return Err(error),
         };
 
-        let mut pushed = Ok(());
+        // The callback cannot return an error, so the first one is kept here.
+        let mut push_result = Ok(());
         let count_write = |time, event| {
             start.get_or_insert(time);
             if let Event::Change(change, _) = event
                 && range.contains(&change.key)
-                && pushed.is_ok()
+                && push_result.is_ok()
             {
-                pushed = parts.push(Usage { writes: 1, written_bytes: size(&change), ..empty(&change) });
+                push_result = parts.push(Usage { writes: 1, written_bytes: size(&change), ..zero_usage(&change) });
             }
         };
         history.log(after, &KeyRange::ALL, Detail::Overview, count_write).await?;
-        pushed?;
+        push_result?;
 
+        // Records of the same prefix are now adjacent. Sum them, and sort again by `rank`, which is descending size.
         let mut parts = parts.finish()?;
         let mut totals = Sorter::new(&history.scratch);
         while let Some(mut total) = parts.next()? {

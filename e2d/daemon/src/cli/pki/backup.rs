@@ -54,6 +54,8 @@ impl SecretsArgs {
         })
     }
 
+    /// Runs `e2d pki restore`: writes the files of the newest secrets backup that the master keys can decrypt into the
+    /// directory, and prints a row for each. Existing files are kept, never overwritten.
     pub(super) fn restore(&self) -> Result<(), Failure> {
         until_interrupted(async {
             let (store, keys) = self.open().await?;
@@ -67,6 +69,7 @@ impl SecretsArgs {
                 output::note(&format!("skipping newer backup {object}: it is encrypted with another master key"));
             }
 
+            // Mixing kept and restored files must not pair a CA certificate with another CA's key.
             check_ca_pairs(&self.secret_store(), &secrets).await.map_err(|error| {
                 let hint = "restore into an empty directory, and compare it with the existing files";
                 Failure::failed_with_hint(error, hint).reason(Code::SecretsMismatch)

@@ -230,20 +230,23 @@ fn stem(action: &issue::Action) -> &str {
 }
 
 impl RenewArgs {
-    /// Prints a row for each key pair. Fails if a due certificate was not renewed.
+    /// Runs `e2d pki renew`: finds the certificates and CAs under the given paths, renews the certificates that are
+    /// due, and prints a row for each.
+    ///
+    /// Fails, after printing, if a path could not be scanned, a CA is unusable, or a due certificate was not renewed.
     pub(super) fn execute(&self, now: Timestamp) -> Result<(), Failure> {
-        let found = renew::find(&self.paths);
+        let scan = renew::find(&self.paths);
         let mut table = Table::new(&["CERTIFICATE", "RESULT", "STATE"]);
-        let mut all_good = found.unusable.is_empty() && found.unseen.is_empty();
+        let mut all_good = scan.unusable.is_empty() && scan.unseen.is_empty();
 
-        for (path, why) in found.unseen {
+        for (path, why) in scan.unseen {
             table.row([path.into_string(), "not scanned".into(), why]);
         }
-        for error in found.unusable {
+        for error in scan.unusable {
             table.row([String::new(), "skipped".into(), format!("unusable CA: {error}")]);
         }
 
-        for (path, state) in renew::run(&found.leaves, &found.issuers, now) {
+        for (path, state) in renew::run(&scan.leaves, &scan.issuers, now) {
             let (result, state) = match state {
                 RenewalResult::Left { why, is_due } => {
                     all_good &= !is_due;
@@ -253,6 +256,7 @@ impl RenewArgs {
                     all_good = false;
                     ("not issued", error.to_string())
                 }
+                // The certificate was up to date, or has just been renewed.
                 RenewalResult::Seen(outcome) => {
                     all_good &= outcome.plan.report.iter().all(|(_, verdict)| is_good(verdict));
                     let result = if outcome.done.is_empty() { "kept" } else { "issued" };

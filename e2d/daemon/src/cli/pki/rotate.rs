@@ -44,6 +44,7 @@ pub enum Step {
 }
 
 impl RotateArgs {
+    /// Runs one of the three steps of a CA rotation on the local CA files, and prints what the operator must do next.
     pub(super) fn execute(&self, now: Timestamp) -> Result<(), Failure> {
         let files = CaFiles { certificate: self.ca_cert.clone(), key: self.ca_key.clone() };
         let (step, done, next) = match self.step {

@@ -35,6 +35,8 @@ struct ProblemsFoundError(usize);
 struct NoCertificatesError;
 
 impl VerifyArgs {
+    /// Runs `e2d pki verify`: checks the certificates under the given paths, and prints their problems. Fails if there
+    /// is a problem, or no certificate at all.
     pub(super) fn execute(&self, now: Timestamp) -> Result<(), Failure> {
         let hosts = match &self.hosts {
             Some(Hosts(hosts)) => hosts.clone(),

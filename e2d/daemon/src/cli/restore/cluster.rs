@@ -21,6 +21,10 @@ struct NoLineageError {
     store: String,
 }
 
+/// Runs `e2d restore --cluster`: asks the local daemon to roll the whole cluster back to a backup.
+///
+/// Without `--yes`, the request is a dry run: this prints a preview and succeeds. With `--yes`, the daemon records the
+/// request, the nodes carry it out, and this waits until the cluster serves clients again.
 pub(super) async fn restore(args: &RestoreArgs, site: &Site, catalog: &Catalog) -> Result<(), Failure> {
     let Some(lineage) = catalog.lineage()? else {
         let hint = "run `e2d status` on a node for the next step, or use `e2d restore --into DIR`";
@@ -29,9 +33,9 @@ pub(super) async fn restore(args: &RestoreArgs, site: &Site, catalog: &Catalog) 
     };
 
     let source = args.source(catalog).await?;
-    let needs_override = auth::check(catalog, site, &source.listed.archive, args.allow_auth_rollback).await?;
+    let turns_auth_off = auth::check(catalog, site, &source.listed.archive, args.allow_auth_rollback).await?;
     let socket = args.store.site.socket(site);
-    let running = rpc::status(&socket).await?;
+    let daemon_status = rpc::status(&socket).await?;
 
     let request = EndRequest {
         will: Will::Restore.into(),
@@ -42,18 +46,21 @@ pub(super) async fn restore(args: &RestoreArgs, site: &Site, catalog: &Catalog) 
         force: false,
     };
     let reply = cluster_request::submit(&socket, request).await?;
-    if needs_override && reply.ordered {
+    let is_recorded = reply.ordered;
+
+    // The nodes refuse such a snapshot until --allow-auth-rollback is recorded in the backup store.
+    if turns_auth_off && is_recorded {
         auth::allow(catalog, &source.listed.archive).await?;
     }
 
-    let mut preview = Preview::new(args, catalog, &source, Some(&running));
+    let mut preview = Preview::new(args, catalog, &source, Some(&daemon_status));
     preview.before = vec![format!("lineage {}, epoch {}, {}", lineage.lineage, lineage.epoch, lineage.state)];
-    preview.before.extend(lineage.members.iter().map(|member| describe(member, &running)));
+    preview.before.extend(lineage.members.iter().map(|member| describe(member, &daemon_status)));
     preview.after = vec![reply.what.clone()];
-    preview.done = reply.ordered;
+    preview.done = is_recorded;
     print(&preview.render(args.output)?)?;
 
-    if !reply.ordered {
+    if !is_recorded {
         note("nothing was changed; add --yes to restore");
         return Ok(());
     }

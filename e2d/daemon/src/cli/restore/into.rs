@@ -50,44 +50,59 @@ enum IntoError {
 const DATA_DIR_HINT: &str = "if this node has lost its data, start e2d with an empty data directory: it rejoins, or \
     restores the latest backup; to roll back a running cluster, use --cluster; for a copy, choose another directory";
 
+/// Runs `e2d restore --into`: restores a backup into `directory`, as the data of a new, separate single-member cluster.
+///
+/// The running cluster and its backups are not changed, and etcd is not started. All checks run first, whatever the
+/// flags. If they pass, a before-and-after report is printed in each of these cases:
+///
+/// * `--yes` writes the directory, and then prints the report.
+/// * `--dry-run` only prints the report, and succeeds.
+/// * With neither flag, it prints the report and fails, so that a script cannot mistake a preview for a restore.
 pub(super) async fn restore(
     args: &RestoreArgs,
     site: &Site,
     catalog: &Catalog,
     directory: &Utf8Path,
 ) -> Result<(), Failure> {
-    let misconfigured = |error: IntoError, hint: &str| Failure::with_hint(Exit::BadConfiguration, error, hint);
     let directory = camino::absolute_utf8(directory).map_err(|error| {
         Failure::with_hint(Exit::BadConfiguration, error, "use an absolute path in --into")
             .reason(CoreCode::RestoreFailed)
     })?;
 
+    // The target must be empty or absent, even if it is this node's data directory. Only the hint differs.
     let is_data_dir = is_same_directory(&directory, &site.data_dir);
     let hint = if is_data_dir { DATA_DIR_HINT } else { "set --into to a new or empty directory" };
-    let before = check_empty(&directory, hint)?;
+    let initial_state = check_empty(&directory, hint)?;
 
-    // With --snapshot-url on the command line, the node itself may be configured with another store.
-    let belongs_to_cluster = is_data_dir && !args.store.has_url_flag() && catalog.lineage()?.is_some();
-    if belongs_to_cluster {
+    // The copy gets a new cluster ID, so e2d cannot run on it while the node's backup store has the original cluster's
+    // lineage object. An explicit --snapshot-url skips this check, because the node may use another store.
+    let conflicts_with_cluster = is_data_dir && !args.store.has_url_flag() && catalog.lineage()?.is_some();
+    if conflicts_with_cluster {
         let error = IntoError::DataDir { directory, store: catalog.store.describe() };
         return Err(Failure::failed_with_hint(error, DATA_DIR_HINT).reason(Code::RestoreIntoDataDir));
     }
 
+    // Select the snapshot and the revision. Turning etcd authentication off needs --allow-auth-rollback.
     let source = args.source(catalog).await?;
     auth::check(catalog, site, &source.listed.archive, args.allow_auth_rollback).await?;
 
-    let found = catalog.find_binaries(site).await;
-    let binaries = found.and_then(|binaries| binaries.restore);
+    let installed = catalog.find_binaries(site).await;
+    let binaries = installed.and_then(|binaries| binaries.restore);
     let hint = "install etcd and etcdutl (3.5.10 or newer, even for an older etcd) in PATH or --etcd-bin-dir";
-    let binaries = binaries
-        .map_err(|error| misconfigured(IntoError::Binaries(error), hint).reason(RunCode::RestoreToolUnavailable))?;
+    let binaries = binaries.map_err(|error| {
+        Failure::with_hint(Exit::BadConfiguration, IntoError::Binaries(error), hint)
+            .reason(RunCode::RestoreToolUnavailable)
+    })?;
 
-    let running = rpc::status(&args.store.site.socket(site)).await.ok();
-    let bump = bump(catalog, source.listed)?;
+    // The daemon is optional: its status only adds the running cluster's revision to the report.
+    let daemon_status = rpc::status(&args.store.site.socket(site)).await.ok();
+
+    // The copy starts at a higher revision than the backup, so that clients never see revisions go backwards (S9).
+    let bump = revision_bump(catalog, source.listed)?;
     let bumped_revision = source.revision.0.saturating_add(i64::try_from(bump).unwrap_or(i64::MAX));
 
-    let mut preview = Preview::new(args, catalog, &source, running.as_ref());
-    let state = if before == InitialState::Absent { "does not exist" } else { "is empty" };
+    let mut preview = Preview::new(args, catalog, &source, daemon_status.as_ref());
+    let state = if initial_state == InitialState::Absent { "does not exist" } else { "is empty" };
     preview.before = vec![format!("{directory} {state}")];
     preview.after = vec![
         format!(
@@ -99,11 +114,12 @@ pub(super) async fn restore(
     ];
 
     if args.yes {
-        create_data_dir(catalog, &source, &binaries, &directory, before, bump).await?;
+        create_data_dir(catalog, &source, &binaries, &directory, initial_state, bump).await?;
         preview.done = true;
     }
 
     print(&preview.render(args.output)?)?;
+
     if args.yes || args.dry_run {
         return Ok(());
     }
@@ -147,7 +163,7 @@ fn check_empty(directory: &Utf8Path, hint: &str) -> Result<InitialState, Failure
 }
 
 /// Returns the revision bump of a cluster restore: one step per epoch since the snapshot.
-fn bump(catalog: &Catalog, source: &ListedSnapshot) -> Result<u64, Failure> {
+fn revision_bump(catalog: &Catalog, source: &ListedSnapshot) -> Result<u64, Failure> {
     let manifest = &source.archive.manifest;
     let lineage = catalog.lineage()?.filter(|lineage| lineage.lineage == manifest.lineage);
     let epochs = lineage.map_or(1, |lineage| lineage.epoch.next().0.saturating_sub(manifest.epoch.0)).max(1);
@@ -172,6 +188,10 @@ impl Drop for Cleanup<'_> {
     }
 }
 
+/// Downloads the snapshot of `source`, replays its deltas, and builds an etcd data directory from it in `directory`,
+/// with the revision increased by `bump`.
+///
+/// Temporary files are always removed. After a failure, so is `directory`, unless it existed `before` the command.
 async fn create_data_dir(
     catalog: &Catalog,
     source: &Source<'_>,
@@ -183,6 +203,7 @@ async fn create_data_dir(
     let snapshot = &source.listed.archive;
     let launch = standalone_launch(directory).map_err(IntoError::Url).map_err(failure(CoreCode::RestoreFailed))?;
     let state_dir = datadir::state_dir(directory);
+    // This guard cleans up when it is dropped, which includes a cancellation by a signal.
     let cleanup = Cleanup { launch: &launch, database: state_dir.join(RESTORED_DATABASE), before };
 
     for directory in [directory, &state_dir] {
@@ -202,9 +223,11 @@ async fn create_data_dir(
         is_verified,
         packs: Packs::Use,
     };
-    let restored = backup.restore(binaries, &launch, &cleanup.database, bump, &AtomicU64::new(0)).await;
+    let downloaded_bytes = AtomicU64::new(0);
+    let restored = backup.restore(binaries, &launch, &cleanup.database, bump, &downloaded_bytes).await;
 
     restored.map(drop).map_err(|error| {
+        // Local errors are final. For a download or replay error, the exit code says whether a retry may help.
         let exit = match &error {
             RestoreBackupError::Fetch(FetchError::NoSpace { .. } | FetchError::File { .. })
             | RestoreBackupError::Restore(_)

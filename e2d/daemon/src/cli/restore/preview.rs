@@ -34,7 +34,9 @@ pub(super) struct Preview {
 }
 
 impl Preview {
-    /// Describes `source` and the data that is newer than it.
+    /// Starts the report of a restore: what the backup `source` contains, and which newer data it lacks.
+    ///
+    /// `running` is the local daemon's status, if it responded. The caller fills in `before`, `after` and `done`.
     pub(super) fn new(
         args: &RestoreArgs,
         catalog: &Catalog,
@@ -85,6 +87,10 @@ impl Preview {
     }
 }
 
+/// Describes, for the preview, the data that a restore of `source` leaves out: later writes in general, then how far
+/// any newer backup reaches, then the revision of the running cluster if it has the same lineage.
+///
+/// `is_copy` is set for `--into`, which discards nothing. `running` is the local daemon's status.
 fn excluded(catalog: &Catalog, source: &Source<'_>, running: Option<&StatusReply>, is_copy: bool) -> Vec<String> {
     let manifest = &source.listed.archive.manifest;
     let mut lost = vec![if is_copy {
@@ -93,6 +99,7 @@ fn excluded(catalog: &Catalog, source: &Source<'_>, running: Option<&StatusReply
         format!("all writes after revision {}", source.revision)
     }];
 
+    // How far a snapshot reaches together with its deltas.
     let position =
         |listed: &ListedSnapshot| (listed.archive.manifest.epoch, catalog.contents.reachable_revision(listed));
     let same_lineage =

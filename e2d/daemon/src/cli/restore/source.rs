@@ -73,12 +73,15 @@ pub(in crate::cli) struct Selector {
 }
 
 impl Selector {
-    /// Resolves `--revision`, `--at` or the snapshot argument. A snapshot ID is restored without deltas.
+    /// Resolves `--revision`, `--at` or the snapshot argument to a snapshot, and the revision to reach with its deltas.
+    ///
+    /// A snapshot ID is restored without deltas. The default is the latest verified snapshot with all its deltas.
     pub(in crate::cli) async fn source<'a>(&self, catalog: &'a Catalog) -> Result<Source<'a>, Failure> {
         match (self.revision, self.at, &self.archive) {
             (Some(wanted), ..) => {
                 let listed = self.newest(catalog, |listed| listed.revision() <= wanted)?;
                 let names = deltas(catalog, listed.stream(), listed.revision()).await?;
+                // `reaches` is how far the deltas continue from the snapshot without a gap.
                 let Chain { reaches, .. } = Chain::find(names, listed.revision(), wanted);
                 if reaches >= wanted {
                     return Ok(Source { listed, revision: wanted });
@@ -95,6 +98,7 @@ impl Selector {
             }
             (_, _, None | Some(SnapshotRef::Newest)) => {
                 let listed = catalog.find_good(&SnapshotRef::Newest)?;
+                // Later writes were backed up but cannot be reached. Losing them must be the operator's choice.
                 if let Some(gap) = catalog.gap_after(listed).await? {
                     let repair = match restorable::unverified_after(&catalog.contents, listed) {
                         Some(later) => {
@@ -112,7 +116,11 @@ impl Selector {
         }
     }
 
-    /// Finds the last backup written up to `at`, and the latest snapshot that leads to it.
+    /// Resolves `--at`: returns the latest usable snapshot written up to `at`, and the revision of the last backup of
+    /// its epoch up to that time.
+    ///
+    /// If deltas are missing, warns and returns the revision before the gap. Fails if `at` is in the future, precedes
+    /// all snapshots, or is ambiguous because a clock was set back.
     async fn source_at<'a>(&self, catalog: &'a Catalog, at: Timestamp) -> Result<Source<'a>, Failure> {
         let now = Timestamp::now();
         if at > now {
@@ -121,33 +129,36 @@ impl Selector {
             return Err(Failure::failed_with_hint(error, hint).reason(Code::RestorePointUnavailable));
         }
 
-        let is_early = |listed: &ListedSnapshot| listed.archive.manifest.created_at <= at;
+        let is_dated_up_to_at = |listed: &ListedSnapshot| listed.archive.manifest.created_at <= at;
         let lineages: BTreeSet<_> =
             catalog.contents.archives.iter().map(|listed| listed.archive.manifest.lineage).collect();
+        // Without a lineage object, infer the cluster from the snapshots.
         let lineage = match (catalog.lineage()?, lineages.first()) {
             (Some(lineage), _) => lineage.lineage,
             (None, Some(only)) if lineages.len() == 1 => *only,
-            (None, _) => self.newest(catalog, is_early)?.archive.manifest.lineage,
+            (None, _) => self.newest(catalog, is_dated_up_to_at)?.archive.manifest.lineage,
         };
 
-        let (backups, names) = backups(catalog, lineage, at).await?;
+        let (backups, delta_names) = backups(catalog, lineage, at).await?;
+        // The backups that were written up to `at`, allowing for wrong clocks.
         let written = clock::until(&backups, at, now).map_err(|ambiguity| clock_failure(at, &ambiguity))?;
 
-        let ids = |backups: &[Backup]| -> BTreeSet<SnapshotId> {
+        let snapshot_ids = |backups: &[Backup]| -> BTreeSet<SnapshotId> {
             backups.iter().filter_map(|backup| Some(backup.snapshot?.0)).collect()
         };
-        let usable = ids(&backups);
-        let early = ids(written);
+        let usable_ids = snapshot_ids(&backups);
+        let written_ids = snapshot_ids(written);
         // Include unusable snapshots only so that they are reported as skipped.
         let listed = self.newest(catalog, |listed| {
-            early.contains(&listed.archive.id) || (!usable.contains(&listed.archive.id) && is_early(listed))
+            written_ids.contains(&listed.archive.id)
+                || (!usable_ids.contains(&listed.archive.id) && is_dated_up_to_at(listed))
         })?;
 
         let stream = listed.stream();
         let last_written = written.iter().rfind(|backup| backup.epoch == stream.epoch);
         let wanted = last_written.map_or(listed.revision(), |last| last.revision);
-        let names = names.into_iter().filter(|name| name.stream == stream && name.last <= wanted).collect();
-        let revision = Chain::find(names, listed.revision(), wanted).reaches;
+        let delta_names = delta_names.into_iter().filter(|name| name.stream == stream && name.last <= wanted).collect();
+        let revision = Chain::find(delta_names, listed.revision(), wanted).reaches;
         if revision < wanted {
             note(&format!("that time is revision {wanted}, but the deltas after revision {revision} are missing"));
         }
@@ -178,6 +189,8 @@ impl Selector {
 }
 
 /// Lists a lineage's restorable snapshots and the deltas that matter for `at`, in the order in which they were written.
+///
+/// Returns both kinds as one timeline, and the names of those deltas.
 async fn backups(
     catalog: &Catalog,
     lineage: LineageId,
@@ -194,9 +207,11 @@ async fn backups(
 
     // A day has up to 86,400 deltas, so list only those since the second-to-last snapshot before `at`. The extra
     // snapshot reveals a clock step shortly before the last one.
-    let early = backups.iter().take_while(|backup| backup.time <= at).count();
-    let (epoch, revision) = backups.get(early.saturating_sub(2)).map_or((Epoch(0), Revision(0)), Backup::position);
+    let snapshots_up_to_at = backups.iter().take_while(|backup| backup.time <= at).count();
+    let (epoch, revision) =
+        backups.get(snapshots_up_to_at.saturating_sub(2)).map_or((Epoch(0), Revision(0)), Backup::position);
 
+    // A stream is the sequence of deltas of one epoch.
     let streams: BTreeSet<Stream> = snapshots.iter().map(|listed| listed.stream()).collect();
     let mut names = Vec::new();
     for stream in streams.into_iter().filter(|stream| stream.epoch >= epoch) {

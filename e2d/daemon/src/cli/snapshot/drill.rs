@@ -43,7 +43,10 @@ enum CommandError {
     Drill(String, #[source] DrillError),
 }
 
-/// Restores a snapshot and its deltas up to `revision` into a temporary etcd.
+/// Runs a restore drill: restores a verified snapshot and its deltas up to `revision` into a temporary etcd, and
+/// compares its keyspace hash with that of the local etcd.
+///
+/// A bad backup is reported in the `DrillReport`. An error means that the drill could not be carried out.
 pub(super) async fn restore(
     catalog: &Catalog,
     snapshot: &StoredSnapshot,
@@ -54,16 +57,17 @@ pub(super) async fn restore(
         let hint = "install etcd and etcdutl (3.5.10 or newer, even for an older etcd) in PATH or --etcd-bin-dir";
         Failure::with_hint(Exit::BadConfiguration, error, hint).reason(RunCode::RestoreToolUnavailable)
     };
-    let found = catalog.find_binaries(site).await;
-    let Programs { etcd, restore } = found.map_err(|error| tool_unavailable(error.into()))?;
+    let installed = catalog.find_binaries(site).await;
+    let Programs { etcd, restore } = installed.map_err(|error| tool_unavailable(error.into()))?;
     let binaries = restore.map_err(|error| tool_unavailable(error.into()))?;
 
     let state_dir = e2d_etcd::datadir::state_dir(&site.data_dir);
+    // If the hash is unavailable, the drill runs without the comparison, and the report says why.
     let expected = expected_hash(site, &state_dir, snapshot, revision).await;
 
     let hint = "check free space and permissions in the node's data directory, or else in TMPDIR";
     let failed = |error: CommandError| Failure::failed_with_hint(error, hint).reason(Code::DrillAborted);
-    // Removed when this function returns.
+    // Work in the node's state directory, or else in a temporary one that is removed when this function returns.
     let temporary =
         if state_dir.is_dir() { None } else { Some(tempfile::tempdir().map_err(|error| failed(error.into()))?) };
     let temporary = temporary.as_ref().and_then(|directory| Utf8Path::from_path(directory.path()));
@@ -76,12 +80,12 @@ pub(super) async fn restore(
         return Err(Failure::failed_with_hint(error, hint).reason(CoreCode::InsufficientDiskSpace));
     }
 
-    let stopped = |error| {
+    let aborted = |error| {
         let hint = "retry; this error does not mean that the backup is damaged";
         Failure::with_hint(Exit::TryAgain, CommandError::Drill(short_id(snapshot), error), hint)
             .reason(Code::DrillAborted)
     };
-    let directory = DrillDir::new(&work_dir).map_err(stopped)?;
+    let directory = DrillDir::new(&work_dir).map_err(aborted)?;
 
     let backup = Backup {
         store: &catalog.store,
@@ -91,7 +95,7 @@ pub(super) async fn restore(
         is_verified: true,
         packs: Packs::Ignore,
     };
-    let result = drill(backup, &etcd, &binaries, expected.as_ref().ok(), &directory).await.map_err(stopped)?;
+    let result = drill(backup, &etcd, &binaries, expected.as_ref().ok(), &directory).await.map_err(aborted)?;
     Ok(DrillReport { revision, result, uncompared: expected.err() })
 }
 

@@ -75,6 +75,9 @@ impl ExportPoint {
 }
 
 /// Exports a backup to a new file, or to a URL in Go e2d's format.
+///
+/// `snapshot` and the flags in `point` select the revision. Warns if the backups have later changes and those flags did
+/// not ask for this revision.
 pub(super) async fn export(
     args: &SnapshotArgs,
     site: &Site,

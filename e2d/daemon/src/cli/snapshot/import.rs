@@ -27,7 +27,11 @@ enum ImportCommandError {
     Damaged(String),
 }
 
-/// Imports `source`, or else the latest Go e2d snapshot in the backup store.
+/// Runs `e2d snapshot import`: copies a Go e2d or etcdctl snapshot into the backup store and verifies it, so that empty
+/// nodes bootstrap a new cluster from it.
+///
+/// `source` defaults to the latest Go e2d snapshot in the store. `old_ca_key` decrypts a Go e2d snapshot, and defaults
+/// to the configured CA key. Refuses a store that already has an e2d cluster's lineage object or backups.
 pub(super) async fn import(
     site: &Site,
     source: Option<&str>,
@@ -42,7 +46,7 @@ pub(super) async fn import(
         return Err(Failure::failed_with_hint(error, hint).reason(Code::StoreNotEmpty));
     }
 
-    // An interrupted import does not block another attempt.
+    // An interrupted import leaves an unverified snapshot of epoch 0, which must not block another attempt.
     let has_snapshots =
         catalog.contents.archives.iter().any(|listed| listed.verified.is_some() || listed.stream().epoch.0 > 0);
     if has_snapshots || catalog.contents.others() == OtherBackups::Ours {
@@ -53,19 +57,20 @@ pub(super) async fn import(
         );
     }
 
-    let found = match source {
+    let opened = match source {
         Some(source) => legacy_backup::open_source(source, &site.aws).await,
         None => legacy_backup::open_newest(&site.store, &site.aws).await,
     };
-    let found = found.map_err(failed)?;
+    let original = opened.map_err(failed)?;
 
-    let name = found.name.clone();
+    let name = original.name.clone();
     let scratch = scratch_dir(site);
     let key = old_ca_key.or(site.ca_key.as_deref());
-    let snapshot = legacy_backup::import(found, key, &site.etcd_auth, (&*catalog.store, &catalog.keys), &scratch)
+    let snapshot = legacy_backup::import(original, key, &site.etcd_auth, (&*catalog.store, &catalog.keys), &scratch)
         .await
         .map_err(failed)?;
 
+    // Nodes ignore an unverified import, so read it back and record the result. Outside a node, the verifier's ID is 0.
     let node = disk::identity(&site.data_dir)?.map_or(NodeId(0), |identity| identity.node);
     let nonce = Nonce(rand::random());
     let now = Timestamp::now();
@@ -76,8 +81,8 @@ pub(super) async fn import(
         Failure::with_hint(exit, ImportCommandError::Check(error), hint).reason(CoreCode::SnapshotVerifyFailed)
     })?;
 
-    let found = match check.outcome {
-        Outcome::Sound(found) => found,
+    let database = match check.outcome {
+        Outcome::Sound(database) => database,
         Outcome::Damaged { reason } => {
             let hint = "retry the import, or import another snapshot";
             return Err(
@@ -88,17 +93,18 @@ pub(super) async fn import(
 
     print(&match format {
         Format::Json => json(&serde_json::json!({
-            "id": snapshot.id, "from": name, "revision": found.revision, "keys": found.keys,
+            "id": snapshot.id, "from": name, "revision": database.revision, "keys": database.keys,
         }))?,
         Format::Table => format!(
             "{}  imported from {name}: {} keys at revision {}; empty nodes will bootstrap from it\n",
             short_id(&snapshot),
-            found.keys,
-            found.revision
+            database.keys,
+            database.revision
         ),
     })
 }
 
+/// Converts an import error to a command failure, with an exit code, a reason code and a hint for the operator.
 fn failed(error: ImportError) -> Failure {
     let hint = match &error {
         ImportError::NoCredentials(_) => {

@@ -61,6 +61,8 @@ impl Row {
         }
     }
 
+    /// Formats this row of `e2d snapshot list`: ID, epoch, revision, time taken, database size, stored size, etcd
+    /// version and state. A cell is empty if its value is unknown, as for an object without a manifest.
     fn cells(&self) -> [String; 8] {
         let from_manifest = |field: fn(&Manifest) -> String| self.manifest.as_ref().map(field).unwrap_or_default();
         let stored = match &self.manifest {
@@ -99,6 +101,7 @@ pub(super) fn list(catalog: &Catalog, format: Format) -> Result<String, Failure>
     let mut rows: Vec<Row> = catalog.items().into_iter().map(Row::of).collect();
 
     let named = |name: &dyn std::fmt::Display, reason: &str| format!("{name}: {reason}");
+    // Damaged snapshots with a readable manifest already have a row.
     let damaged = contents.damaged.iter().filter(|bad| bad.archive.is_none());
     rows.extend(damaged.map(|bad| Row::bare(bad.name.to_string(), "damaged", Some(named(&bad.name, &bad.reason)))));
     let unreadable = contents.unreadable.iter();
@@ -107,6 +110,7 @@ pub(super) fn list(catalog: &Catalog, format: Format) -> Result<String, Failure>
     );
     rows.extend(contents.incomplete.iter().map(|name| Row::bare(name.to_string(), "incomplete", None)));
 
+    // One row stands for all snapshots beyond the listing limit.
     if contents.left_out > 0 {
         let reason = format!("{} older snapshots", contents.left_out);
         rows.push(Row::bare(PREFIX.to_owned(), SKIPPED, Some(reason)));

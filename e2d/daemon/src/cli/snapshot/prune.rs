@@ -32,7 +32,10 @@ struct Preview {
     done: bool,
 }
 
-/// Lists the expired backups, and deletes them if `yes` is set.
+/// Runs `e2d snapshot prune`: lists the backups that are outside the retention policy, and deletes them if `yes` is
+/// set.
+///
+/// With neither `yes` nor `dry_run`, fails after the list if there is anything to delete.
 pub(super) async fn prune(site: &Site, yes: bool, dry_run: bool, format: Format) -> Result<(), Failure> {
     let catalog = Catalog::open(site).await?;
     let Some(lineage) = catalog.lineage()? else {
@@ -43,18 +46,18 @@ pub(super) async fn prune(site: &Site, yes: bool, dry_run: bool, format: Format)
 
     let now = jiff::Timestamp::now();
     let hint = "retry; pruning is safe to repeat";
-    let found = retention::find(&*catalog.store, &catalog.contents, lineage, now, &site.keep).await;
-    let found = found.map_err(|error| store_failure(error, PruneError::Find, hint))?;
+    let expired = retention::find(&*catalog.store, &catalog.contents, lineage, now, &site.keep).await;
+    let expired = expired.map_err(|error| store_failure(error, PruneError::Find, hint))?;
     if yes {
-        let deleted = retention::delete(&catalog.store, &found, lineage).await;
+        let deleted = retention::delete(&catalog.store, &expired, lineage).await;
         deleted.map_err(|error| store_failure(error, PruneError::Delete, hint))?;
     }
 
     let names = |names: &[e2d_backup::snapshot::SnapshotName]| names.iter().map(ToString::to_string).collect();
     let preview = Preview {
-        archives: names(&found.archives),
-        remains: names(&found.remains),
-        segments: found.segments.len(),
+        archives: names(&expired.archives),
+        remains: names(&expired.remains),
+        segments: expired.segments.len(),
         done: yes,
     };
     print(&match format {
@@ -62,7 +65,7 @@ pub(super) async fn prune(site: &Site, yes: bool, dry_run: bool, format: Format)
         Format::Table => table(&preview),
     })?;
 
-    let needs_confirmation = !yes && !dry_run && !found.is_empty();
+    let needs_confirmation = !yes && !dry_run && !expired.is_empty();
     if !needs_confirmation {
         return Ok(());
     }

@@ -70,7 +70,11 @@ impl fmt::Display for Count {
     }
 }
 
-/// Wraps every data key with the first master key of its store.
+/// Runs `e2d snapshot rewrap`: re-encrypts the data keys in the backup store and its replica with the first master key
+/// of each, and prints the counts. Backup data is not rewritten.
+///
+/// Success tells the operator that the old master keys can be discarded. So this fails if any data key was not
+/// rewrapped, or if the local daemon has a replica that this command was not configured with.
 pub(super) async fn rewrap_all(node: &SiteArgs, site: Site, format: Format) -> Result<(), Failure> {
     let (store, keys) = open(&site)?;
     let primary = KeyedStore { store, keys };

@@ -25,13 +25,16 @@ enum VerifyError {
     Check(String, #[source] CheckError),
 }
 
-/// Verifies a snapshot. If `reaches` is set, also runs a restore drill up to that revision. On a node with a writable
-/// backup store, records the result there for later restores.
+/// Runs `e2d snapshot verify`: downloads and checks a snapshot, and prints the result. On a node with a writable backup
+/// store, records the result there for later restores.
+///
+/// If `drill_revision` is set and the snapshot is intact, also runs a restore drill. The value is the revision that the
+/// snapshot's deltas reach, or 0 for a drill without deltas. Fails if the snapshot is damaged or the drill fails.
 pub(super) async fn verify(
     catalog: &Catalog,
     item: Item<'_>,
     site: &Site,
-    reaches: Option<Revision>,
+    drill_revision: Option<Revision>,
     format: Format,
 ) -> Result<(), Failure> {
     let snapshot = item.snapshot();
@@ -45,6 +48,7 @@ pub(super) async fn verify(
     };
     let outcome = snapshot::read_back(&*catalog.store, &catalog.keys, snapshot, &scratch).await.map_err(failed)?;
 
+    // A record names the node that made it, so it needs a node's identity.
     let identity = disk::identity(&site.data_dir)?;
     let recorded = match &identity {
         None => {
@@ -63,13 +67,14 @@ pub(super) async fn verify(
         }
     };
 
-    let report = match (&outcome, reaches) {
-        (Outcome::Sound(found), Some(reaches)) => {
-            let target = drill_target(catalog, item, reaches).await?.max(found.revision);
+    let report = match (&outcome, drill_revision) {
+        (Outcome::Sound(database), Some(reaches)) => {
+            // If there are backups beyond a gap in the deltas, aim for those, so that the drill exposes the gap.
+            let target = drill_target(catalog, item, reaches).await?.max(database.revision);
             let report = drill::restore(catalog, snapshot, target, site).await?;
 
             // A recorded failure would rule the snapshot out, although it is the best one left before a gap.
-            let is_beyond_gap = target > reaches.max(found.revision);
+            let is_beyond_gap = target > reaches.max(database.revision);
             if let Some(identity) = identity
                 && recorded
                 && !is_beyond_gap

@@ -96,13 +96,18 @@ impl Reader<'_> {
         Ok(Some(RestoreFrom { access, point, allows_auth_rollback }))
     }
 
-    fn store_access(&mut self, of: &'static StoreKeys, site: &Site) -> Read<Option<StoreAccess>> {
+    /// Reads the URL, master keys and AWS profile of a secondary backup store: the replica or the `--restore-from`
+    /// source. `settings` has that store's configuration keys, and `site` has the primary store.
+    ///
+    /// Returns `None` if the store is disabled or has no URL. Fails if its other settings are given without a URL, if
+    /// there is no primary store, or if it is the primary store.
+    fn store_access(&mut self, settings: &'static StoreKeys, site: &Site) -> Read<Option<StoreAccess>> {
         // Read every key before returning on an error, so that all errors are reported.
-        let files = self.many(of.files);
-        let passphrases = self.many(of.passphrases);
-        let kms = self.many(of.kms);
-        let url = self.optional(of.url);
-        let profile = self.optional(of.profile);
+        let files = self.many(settings.files);
+        let passphrases = self.many(settings.passphrases);
+        let kms = self.many(settings.kms);
+        let url = self.optional(settings.url);
+        let profile = self.optional(settings.profile);
 
         let files = values(files?);
         let passphrases = values(passphrases?);
@@ -113,9 +118,11 @@ impl Reader<'_> {
             Some((StoreUrl::None, _)) => return Ok(None),
             Some((url, _)) => url,
             None => {
-                let reason = format!("--{} is not set", of.url.decl.name);
-                let access_keys = [&of.files.decl, &of.passphrases.decl, &of.kms.decl, &of.profile.decl];
-                for key in access_keys.into_iter().chain(of.dependents) {
+                let reason = format!("--{} is not set", settings.url.decl.name);
+                let access_keys =
+                    [&settings.files.decl, &settings.passphrases.decl, &settings.kms.decl, &settings.profile.decl];
+                // `reject` fails only if the key is set.
+                for key in access_keys.into_iter().chain(settings.dependents) {
                     self.reject(key, &reason, "set that URL, or remove this setting")?;
                 }
                 return Ok(None);
@@ -123,13 +130,13 @@ impl Reader<'_> {
         };
 
         if site.store == StoreUrl::None {
-            self.reject(&of.url.decl, "this cluster has no backup store of its own", "set --snapshot-url")?;
+            self.reject(&settings.url.decl, "this cluster has no backup store of its own", "set --snapshot-url")?;
         }
         // A profile may select another S3 server, with a bucket of the same name.
         let is_primary_store = site.store == url && profile.is_none();
         if is_primary_store {
             let hint = "use a different bucket, prefix or directory than --snapshot-url";
-            self.reject(&of.url.decl, "it is the primary backup store itself", hint)?;
+            self.reject(&settings.url.decl, "it is the primary backup store itself", hint)?;
         }
 
         let encrypts = files.len() + passphrases.len() + kms.len() > 0;

@@ -24,7 +24,10 @@ const TLS_FILES: [&Key<Utf8PathBuf>; 5] =
     [&keys::CA_CERT, &keys::SERVER_CERT, &keys::SERVER_KEY, &keys::PEER_CERT, &keys::PEER_KEY];
 
 impl Reader<'_> {
+    /// Reads the settings that the daemon shares with client commands: the data directory, the backup store, the etcd
+    /// binaries and their credentials. The cluster's `size` only selects the default backup store.
     pub(super) fn site(&mut self, size: Size) -> Read<Site> {
+        // Read every key before returning on an error, so that all errors are reported.
         let data_dir = self.one(&keys::DATA_DIR);
         let data_disk = self.path(&keys::DATA_DISK);
         let store = self.optional(&keys::SNAPSHOT_URL);
@@ -39,6 +42,7 @@ impl Reader<'_> {
         let etcd_auth = self.etcd_auth();
 
         let (data_dir, _) = data_dir?;
+        // A single node defaults to a local directory. Several nodes could not share one, so they get no store.
         let store = match (store?, size) {
             (Some((store, _)), _) => store,
             (None, Size::One) => StoreUrl::Folder(data_dir.join("e2d/store")),
@@ -53,6 +57,7 @@ impl Reader<'_> {
             sse: sse?.map(|(sse, _)| sse),
             archive_keys: backup_keys?,
             ca_key: ca_key?,
+            // A maximum age of zero means no limit beyond the retention policy.
             keep: match max_age?.0 {
                 Duration::ZERO => keep?.0,
                 max_age => keep?.0.capped(max_age),
@@ -135,7 +140,9 @@ impl Reader<'_> {
         }
     }
 
-    /// Reads the TLS and gossip key files. Either all or none of the required ones must be set.
+    /// Reads the paths of the TLS and gossip key files. Returns `None` if none is set, which means no TLS.
+    ///
+    /// Otherwise all five TLS files are required, and a gossip key file or the CA key. The error lists what is missing.
     pub(super) fn keys(&mut self) -> Read<Option<Keys>> {
         let files = TLS_FILES.map(|key| self.path(key));
         let ca_key = self.path(&keys::CA_KEY);
@@ -155,6 +162,7 @@ impl Reader<'_> {
         }
 
         let mut missing: Vec<_> = tls_settings.filter(|(_, is_set)| !is_set).map(|(name, _)| name).collect();
+        // Without a gossip key file, the gossip encryption key is derived from the CA key.
         let from_ca_key =
             |path: &Utf8PathBuf| GossipKeys { seal: SecretSource::AuthorityKey(path.clone()), open: None };
         let gossip = gossip.or(ca_key.as_ref().map(from_ca_key));
@@ -225,6 +233,8 @@ impl Reader<'_> {
         })
     }
 
+    /// Reads etcd's tuning settings and extra flags. Fails if the election timeout is below five heartbeats, which etcd
+    /// would refuse at startup. For that check, an unset value counts as etcd's default.
     pub(super) fn etcd(&mut self) -> Read<Etcd> {
         let quota = self.one(&keys::ETCD_QUOTA_BYTES);
         let heartbeat = self.optional(&keys::ETCD_HEARTBEAT_MS);

@@ -25,8 +25,12 @@ pub(super) fn next_batch(plan: &mut Sorted<Step>) -> Result<Vec<Step>, HistoryEr
     Ok(batch)
 }
 
-/// Applies the steps that write, and changes the action of each one that could not be applied.
+/// Writes a batch of restored keys to etcd, with their values from `past`. Steps that write nothing are ignored.
+///
+/// A transaction writes all of its keys or none, so a rejected one is retried with fewer. A step that cannot be applied
+/// is not an error: its action becomes `Conflict` or `LeaseExpired`.
 pub(super) async fn apply(live: &Live, past: &mut State, batch: &mut [Step]) -> Result<(), Failure> {
+    // A stack of transactions to try, at first one for the whole batch.
     let mut pending: Vec<Vec<&mut Step>> = vec![batch.iter_mut().filter(|step| step.action().is_write()).collect()];
     while let Some(mut steps) = pending.pop() {
         if steps.is_empty() {
@@ -37,7 +41,8 @@ pub(super) async fn apply(live: &Live, past: &mut State, batch: &mut [Step]) -> 
         match live.write(&writes).await {
             Ok(conflicts) if conflicts.is_empty() => {}
             Ok(conflicts) => {
-                // Retry without the conflicting steps.
+                // `conflicts` has the indexes of the keys that changed since the plan. Retry without them. A key that
+                // already has the wanted value, as after an interrupted run, counts as restored.
                 let mut remaining = Vec::new();
                 for (index, (step, write)) in (0..).zip(steps.into_iter().zip(writes)) {
                     if !conflicts.contains(&index) {
@@ -49,11 +54,12 @@ pub(super) async fn apply(live: &Live, past: &mut State, batch: &mut [Step]) -> 
                 pending.push(remaining);
             }
             Err(status) if status.code() != tonic::Code::Aborted => return Err(failure(status)),
-            // A lease has just expired, or this etcd has lower limits.
+            // A lease has just expired, or the transaction exceeds this etcd's limits. Bisect to isolate the cause.
             Err(_) if steps.len() > 1 => {
                 let second_half = steps.split_off(steps.len() / 2);
                 pending.extend([second_half, steps]);
             }
+            // A single write was rejected. That is fatal unless an expired lease explains it.
             Err(status) if live.is_alive_now(writes[0].lease).await? => return Err(failure(status)),
             Err(_) => {
                 steps[0].set_action(Action::LeaseExpired);
