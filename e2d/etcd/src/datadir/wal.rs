@@ -15,6 +15,7 @@ use camino::{Utf8Path, Utf8PathBuf};
 use e2d_core::base::id::{ClusterId, MemberId};
 use prost::Message;
 use segment::{Segment, Step};
+use std::collections::BTreeSet;
 use std::io::{self, Seek as _, Write as _};
 
 /// The state recovered from reading an entire WAL.
@@ -191,7 +192,8 @@ pub(super) fn read(dir: &Utf8Path) -> Result<Wal, WalError> {
     };
 
     // etcd ignores a snapshot record beyond the commit index.
-    let snapshot = reader.snapshots.filter(|snapshot| snapshot.index <= reader.state.commit).unwrap_or_default();
+    let is_committed = |snapshot: &&Position| snapshot.index <= reader.state.commit;
+    let snapshot = reader.snapshots.iter().rfind(is_committed).copied().unwrap_or_default();
     // A snapshot received from the leader can be ahead of every entry.
     let last = if snapshot.index >= reader.last.index { snapshot } else { reader.last };
 
@@ -261,7 +263,7 @@ struct Reader {
     ids: Option<(ClusterId, MemberId)>,
     last: Position,
     state: State,
-    snapshots: Option<Position>,
+    snapshots: BTreeSet<Position>,
     cluster_version: Option<(u16, u16)>,
     changes: Vec<VoterChange>,
 }
@@ -280,7 +282,7 @@ impl Reader {
             }
             segment::Kind::Entry => {
                 let entry = Entry::decode(data).map_err(|_| "invalid raft entry")?;
-                let highest_index = self.last.index.max(self.snapshots.map_or(0, |snapshot| snapshot.index));
+                let highest_index = self.last.index.max(self.snapshots.last().map_or(0, |snapshot| snapshot.index));
                 // The first entry may have any index, because etcd purges old segments.
                 let follows_gap = highest_index != 0 && entry.index > highest_index.saturating_add(1);
                 if follows_gap {
@@ -301,7 +303,7 @@ impl Reader {
             segment::Kind::State => self.state = State::decode(data).map_err(|_| "invalid raft state")?,
             segment::Kind::Snapshot => {
                 let record = SnapshotRecord::decode(data).map_err(|_| "invalid snapshot record")?;
-                self.snapshots = self.snapshots.max(Some(Position { term: record.term, index: record.index }));
+                self.snapshots.insert(Position { term: record.term, index: record.index });
             }
         }
 

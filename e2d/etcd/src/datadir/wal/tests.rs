@@ -117,6 +117,18 @@ fn committed_snapshot_advances_the_last_position() {
 }
 
 #[test]
+fn uncommitted_snapshot_does_not_hide_the_previous_one() {
+    let mut writer = ten_entries();
+    writer.put(5, &SnapshotRecord { index: 500, term: 4 });
+    writer.state(4, 500);
+    writer.put(5, &SnapshotRecord { index: 900, term: 5 });
+
+    let wal = read_segments(&[(0, &writer.bytes)]).unwrap();
+    assert_eq!(wal.snapshot, Position { term: 4, index: 500 });
+    assert_eq!(wal.last, wal.snapshot);
+}
+
+#[test]
 fn segments_must_form_an_unbroken_crc_chain() {
     let first = ten_entries();
     let mut second = Writer::after(first.crc);
