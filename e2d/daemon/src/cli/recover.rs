@@ -77,6 +77,7 @@ fn comparison(status: &StatusReply) -> Option<String> {
     let older = if disk < store { "the most recent disk" } else { "the backup store" };
     Some(match disk.abs_diff(store) {
         0 => "the most recent disk and the backup store are at the same revision".to_owned(),
+        1 => format!("{older} is 1 revision behind; recovery uses the more recent source"),
         behind => format!("{older} is {behind} revisions behind; recovery uses the more recent source"),
     })
 }

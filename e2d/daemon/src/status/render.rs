@@ -236,6 +236,7 @@ impl Lines {
         match (store.lag_revisions, store.lag_seconds) {
             // Documented scripts match "lacks nothing".
             (Some(0), _) => detail("lag: none, the backup store lacks nothing".to_owned()),
+            (Some(1), Some(seconds)) => detail(format!("lag: 1 revision, {seconds:.1} s")),
             (Some(lag), Some(seconds)) => detail(format!("lag: {lag} revisions, {seconds:.1} s")),
             _ => {}
         }

@@ -282,7 +282,8 @@ impl fmt::Display for Reason {
                 match left {
                     Some((from, reached)) if from == epoch => {
                         let lost = revision.0.saturating_sub(reached.0);
-                        write!(f, "the other backups reach revision {reached}, which loses at least {lost} revisions")
+                        let unit = if lost == 1 { "revision" } else { "revisions" };
+                        write!(f, "the other backups reach revision {reached}, which loses at least {lost} {unit}")
                     }
                     Some((from, reached)) => write!(
                         f,
