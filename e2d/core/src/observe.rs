@@ -177,6 +177,7 @@ impl World {
     ) -> Self {
         Self {
             now,
+            // The reconciler supplies fresh random bytes before each plan.
             entropy: [0; 32],
             policy,
             me,

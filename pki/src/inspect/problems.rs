@@ -55,6 +55,7 @@ fn file_problems(file: &FileReport, hosts: &BTreeSet<Host>, now: Timestamp) -> V
         Content::Unknown { .. } | Content::PrivateKey { .. } => vec![],
     };
 
+    // `Owner` does not occur here: `exposure` is `None` for a key that only its owner can access.
     messages.extend(file.exposure.map(|exposure| match exposure {
         Exposure::World => "private key is world-accessible".into(),
         Exposure::Owner | Exposure::Group => "private key is group-accessible".into(),

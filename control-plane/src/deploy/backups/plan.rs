@@ -118,6 +118,7 @@ pub(super) fn plan(
     lineage: &Lineage,
     now: Timestamp,
 ) -> Result<Plan, Refusal> {
+    // `Rest` means that an operator asked for etcd to stay stopped after the epoch ends.
     let is_paused = lineage.ending.as_ref().is_some_and(|request| request.next == AfterPause::Rest);
     if is_paused {
         return Err(Refusal::Paused);
@@ -142,6 +143,7 @@ pub(super) fn plan(
         }
         Stage::NotRequested => start_new(),
         Stage::Restoring => Ok(Plan::Finish(record.clone())),
+        // So soon after the confirmation, assume a rerun even if it repeats the arguments.
         Stage::Restored if is_recent => Ok(Plan::Finish(record.clone())),
         // That restore is over. Without arguments, report its result. With the same ones, the intent is unclear.
         Stage::Restored | Stage::Superseded if selector.is_none() => Ok(Plan::Finish(record.clone())),

@@ -22,7 +22,8 @@ pub(crate) fn controller(world: &World, controller: &Controller) -> Result<(), P
     let has_booted = node.is_some_and(|node| node.is_controller);
     let fail = |stage: &str, cause: &str| {
         let problem = not_ready(controller, cause);
-        // A Node becomes Ready after the boot, once its CNI runs.
+        // After the boot, an etcd or API server problem is a failure. If both serve, a new controller still counts as
+        // booting, because its Node becomes Ready only once the CNI runs.
         let is_booting = controller.is_new && (!has_booted || controller.is_serving());
         Err(if is_booting { booting(problem, format!("{controller} is booting: {stage}")) } else { problem })
     };

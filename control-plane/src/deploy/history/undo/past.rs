@@ -110,6 +110,7 @@ pub(super) fn select(mut objects: BTreeMap<Name, Object>, target: Name) -> World
     let claims: Vec<&Name> = objects.keys().filter(|name| name.resource == CLAIMS).collect();
 
     for (name, object) in &objects {
+        // An object's parents are its namespace, its CRD, and those of its owners that existed at this revision.
         let existing_owners = object.owners.iter().filter_map(|uid| Some((uid.clone(), (*by_uid.get(uid)?).clone())));
         owners.extend(existing_owners.clone());
         for parent in existing_owners.map(|(_, owner)| owner).chain(name.containers()) {
@@ -133,7 +134,8 @@ pub(super) fn select(mut objects: BTreeMap<Name, Object>, target: Name) -> World
     }
     objects.retain(|name, _| selected.contains(name));
 
-    // A claim that is added later can name any of these as its owner.
+    // So far `owners` has only objects with a dependent. `storage::complete` later adds PVCs whose deletion began
+    // earlier, and any selected object may own one.
     owners.extend(objects.iter().map(|(name, object)| (object.uid.clone(), name.clone())));
     World { target, past: objects, owners, ..World::default() }
 }

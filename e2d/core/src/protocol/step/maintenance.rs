@@ -58,7 +58,8 @@ pub(crate) fn defragment(
         return Err(Reason::LineageStands { epoch: lineage.epoch, state: lineage.state });
     }
 
-    // A member does not serve while it defragments, so the others must keep quorum. A single member has no choice.
+    // A member does not serve while it defragments, so all must be healthy and the others must keep quorum. A single
+    // member has no choice.
     let is_local = Some(member.id) == own_member(world);
     let is_only_member = is_local && members.len() <= 1;
     if !is_only_member {
@@ -68,6 +69,7 @@ pub(crate) fn defragment(
     let (url, is_snapshotting) = if is_local {
         (world.me.client_url.clone(), world.upkeep.archives)
     } else {
+        // The default is never used: `check_quorum_without` has refused if any peer has not reported its state.
         state_of(world, member).map(|state| (state.client_url.clone(), state.archives)).unwrap_or_default()
     };
     // The member would block until its snapshot upload finishes.

@@ -172,7 +172,8 @@ impl Reconciler {
         }
 
         let context = &self.context;
-        // `restore_unavailable` was determined at startup, and only for the default etcd binary.
+        // `restore_unavailable` describes the default etcd binary at startup. It no longer applies if the binary
+        // selected now (`last_checked`) is `usable`, which includes having its restore tools.
         let can_restore = self.world.binaries.usable.contains(&context.binaries.last_checked().version.into());
         let mut advice: Vec<String> = context.config_drift().into_iter().collect();
         if !can_restore {
