@@ -85,7 +85,7 @@ fn help_examples_work_as_printed() -> Result<()> {
     cluster.finish(&base_log_gate().allow("quarantined etcd data", "a restore quarantines the data"))
 }
 
-/// Replaces an example's paths, bucket and IDs with this test's.
+/// Replaces an example's paths, bucket, names and IDs with this test's.
 fn localize(cluster: &Cluster, example: &str) -> Result<String> {
     let mut command = example.replace(" /tmp/", " ../root/tmp/").replace(" /etc/", " ../root/etc/");
     command = command.replace("/var/lib/etcd/data", cluster.data_dir(0).as_str());
@@ -96,7 +96,11 @@ fn localize(cluster: &Cluster, example: &str) -> Result<String> {
         let list: serde_json::Value = serde_json::from_str(&cluster.run_ok(0, &["snapshot", "list", "-o", "json"])?)?;
         command = command.replace("4f2a91", list[0]["id"].as_str().and_then(|id| id.get(..6)).context("no snapshot")?);
     }
-    let member = cluster.status(0)?["members"][0]["id"].take();
-    command = command.replace("8e9e05c52164694d", member.as_str().unwrap_or_default());
+    for (placeholder, field) in [("8e9e05c52164694d", "id"), ("etcd-2", "name")] {
+        if command.contains(placeholder) {
+            let member = cluster.status(0)?["members"][0].take();
+            command = command.replace(placeholder, member[field].as_str().context("no member")?);
+        }
+    }
     Ok(command.replace("s3://backups/", &format!("file://{}/", cluster.path("backups"))))
 }
