@@ -121,7 +121,12 @@ fn require_leader(world: &World) -> Result<&[Member], RequestRefusedError> {
 
     match world.members() {
         Some(members) if world.leads() => Ok(members),
-        _ => Err(RequestRefusedError::NotLeading { leader: leader(world) }),
+        _ => {
+            // A leader whose observations are stale, as just after a membership change, must not refer to itself.
+            let own = world.state.place.map(|membership| membership.member);
+            let leader = leader(world).filter(|(member, _)| Some(*member) != own);
+            Err(RequestRefusedError::NotLeading { leader })
+        }
     }
 }
 

@@ -68,6 +68,16 @@ fn removal_needs_quorum_and_a_current_stored_member_list() {
     assert_eq!(operator::remove(&world, one, "an operator").unwrap_err(), RequestRefusedError::Unsafe(lags));
 }
 
+/// Otherwise `e2d step-down` would report that there is nothing to do.
+#[test]
+fn leader_without_a_member_list_does_not_name_itself_as_another_leader() {
+    let mut world = healthy_leader(3);
+    world.etcd.members = None;
+
+    let refused = operator::choose_transfer_target(&world).unwrap_err();
+    assert_eq!(refused, RequestRefusedError::NotLeading { leader: None });
+}
+
 #[test]
 fn follower_refuses_requests_and_names_the_leader() {
     let mut world = healthy_leader(3);
