@@ -5,10 +5,11 @@
 
 use super::exit::Failure;
 use super::members::{MembersArgs, MembersVerb};
+use super::output::{Format, note};
 use super::site::SiteArgs;
 use super::{Command, rpc};
 use crate::proto::Member;
-use crate::status::names::split;
+use crate::status::names::{is_id, is_named};
 use clap::builder::{NonEmptyStringValueParser, TypedValueParser as _};
 use clap::error::ErrorKind;
 use clap::{Arg, ArgMatches};
@@ -18,7 +19,6 @@ use e2d_core::base::id::MemberId;
 const ARGUMENTS: [&str; 2] = ["member", "lost"];
 /// etcd reserves this ID for "no member".
 const PLACEHOLDER: MemberId = MemberId(0);
-const FULL_ID_LEN: usize = 16;
 
 /// The values of a command's MEMBER argument, as typed.
 #[derive(Debug)]
@@ -45,9 +45,16 @@ impl MemberNames {
         Self(values.map(|value| value.to_string_lossy().into_owned()).collect())
     }
 
+    /// Returns the first value, unless it is a full ID.
+    pub(super) fn name(&self) -> Option<&str> {
+        self.0.first().map(String::as_str).filter(|text| !is_id(text))
+    }
+
     /// Replaces the placeholders in `command` with member IDs.
     pub(super) fn resolve(&self, command: &mut Command) -> Result<(), Failure> {
         let (site, placeholders) = match command {
+            // The table also covers former members, whose names only the decision logs have.
+            Command::Why(args) if args.output == Format::Table && self.name().is_some() => return Ok(()),
             Command::Why(args) => (&args.site, args.member.as_mut_slice()),
             Command::Defrag(args) => (&args.site, args.member.as_mut_slice()),
             Command::Recover(args) => (&args.site, args.lost.as_mut_slice()),
@@ -58,15 +65,22 @@ impl MemberNames {
             _ => return Ok(()),
         };
 
-        let is_full_id = |text: &String| text.len() == FULL_ID_LEN && text.parse::<MemberId>().is_ok();
-        let members = if self.0.iter().all(is_full_id) { Vec::new() } else { known_members(site)? };
+        let members = if self.0.iter().all(|text| is_id(text)) { Vec::new() } else { known_members(site)? };
 
         for (placeholder, text) in placeholders.iter_mut().zip(&self.0) {
-            *placeholder = find(text, &members)
-                .map_err(|message| Failure::Usage(clap::Error::raw(ErrorKind::ValueValidation, message + "\n")))?;
+            *placeholder = find(text, &members).map_err(invalid_member)?;
+
+            // The daemon's replies have only the ID.
+            if text.parse::<MemberId>().ok() != Some(*placeholder) {
+                note(&format!("{} is member {placeholder}", text.escape_debug()));
+            }
         }
         Ok(())
     }
+}
+
+pub(super) fn invalid_member(message: String) -> Failure {
+    Failure::Usage(clap::Error::raw(ErrorKind::ValueValidation, message + "\n"))
 }
 
 /// Returns the daemon's member list. It is empty if the daemon does not respond, because an ID must work without it.
@@ -78,8 +92,7 @@ fn known_members(site: &SiteArgs) -> Result<Vec<Member>, Failure> {
 /// A name such as `db1` is also a valid ID. A current member's ID comes first, then its name, then any other ID.
 fn find(text: &str, members: &[Member]) -> Result<MemberId, String> {
     let id_of = |member: &Member| member.id.parse::<MemberId>().ok();
-    // etcd's member name is the node's `--name` followed by its node ID.
-    let has_name = |member: &&Member| member.name == text || split(&member.name).is_some_and(|(name, _)| name == text);
+    let has_name = |member: &&Member| is_named(&member.name, text);
     let named: Vec<MemberId> = members.iter().filter(has_name).filter_map(id_of).collect();
 
     if let Ok(id) = text.parse::<MemberId>() {
@@ -110,10 +123,10 @@ mod tests {
         let members = [("a1", "etcd-1-00000000000000f1"), ("a2", "db1"), ("a3", "a1"), ("a4", "twin"), ("a5", "twin")]
             .map(|(id, name)| Member { id: id.into(), name: name.into(), ..Member::default() });
 
-        for (text, id) in [("etcd-1", 0xa1), ("db1", 0xa2), ("a1", 0xa1), ("77", 0x77)] {
+        for (text, id) in [("etcd-1", 0xa1), ("etcd-1-0000", 0xa1), ("db1", 0xa2), ("a1", 0xa1), ("77", 0x77)] {
             assert_eq!(find(text, &members), Ok(MemberId(id)), "{text}");
         }
-        for text in ["twin", "etcd"] {
+        for text in ["twin", "etcd", "etcd-1-0"] {
             assert!(find(text, &members).is_err(), "{text}");
         }
         assert_eq!(find("77", &[]), Ok(MemberId(0x77)));

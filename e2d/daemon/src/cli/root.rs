@@ -52,7 +52,7 @@ impl Root {
             Command::Doctor(args) => args.execute(),
             Command::Members(args) => args.execute(),
             Command::Plan(args) => args.execute(),
-            Command::Why(args) => args.execute_with(&self.why),
+            Command::Why(args) => args.execute_with(&self.why, self.members.name()),
             Command::Ui(args) => args.execute(),
             Command::Report(args) => args.execute(),
             Command::Hold(args) => args.execute(),

@@ -1,6 +1,7 @@
 //! `e2d why`: the decision logs of the cluster or of one node.
 
 use super::exit::Failure;
+use super::member_names::invalid_member;
 use super::output::{Format, json, note, print};
 use super::rpc;
 use super::site::SiteArgs;
@@ -9,7 +10,7 @@ use crate::journal::{Entry, Journal};
 use crate::proto::admin_client::AdminClient;
 use crate::proto::{DecisionsRequest, StatusReply};
 use crate::status::{disk, label, text};
-use crate::timeline::{self, Gap, Node, Row, Timeline};
+use crate::timeline::{self, Gap, Node, Row, Summary, Timeline};
 use clap::Args;
 use e2d_core::base::id::MemberId;
 use e2d_terminal::conventions::Flags as _;
@@ -65,16 +66,23 @@ pub(super) struct WhyDetail {
 impl WhyArgs {
     /// Prints the decisions, oldest first.
     pub fn execute(&self) -> Result<(), Failure> {
-        self.execute_with(&WhyDetail::default())
+        self.execute_with(&WhyDetail::default(), None)
     }
 
-    pub(super) fn execute_with(&self, detail: &WhyDetail) -> Result<(), Failure> {
+    /// `name` is the MEMBER argument, unless that is a full ID.
+    pub(super) fn execute_with(&self, detail: &WhyDetail, name: Option<&str>) -> Result<(), Failure> {
         let site = self.site.site(std::env::vars_os())?;
         let request = DecisionsRequest { containing: self.member.map(|member| member.to_string()), last: self.last };
         match self.output {
             Format::Json if self.cluster => rpc::block_on(self.print_cluster_json(&site, &request)),
             Format::Json => print(&json(&read_local(&site, &request)?)?),
-            Format::Table => rpc::block_on(self.print_table(&site, &timeline::with_context(&request), detail)),
+            Format::Table => {
+                let summary = match name {
+                    Some(name) => rpc::block_on(self.summarize_member(&site, name))?,
+                    None => rpc::block_on(self.summarize(&site, request.containing, self.last))?,
+                };
+                self.print_table(&site, &summary, detail)
+            }
         }
     }
 
@@ -90,15 +98,37 @@ impl WhyArgs {
         Ok(())
     }
 
-    async fn print_table(&self, site: &Site, request: &DecisionsRequest, detail: &WhyDetail) -> Result<(), Failure> {
-        let on_disk = read_local(site, request)?;
+    async fn summarize(&self, site: &Site, containing: Option<String>, last: u32) -> Result<Summary, Failure> {
+        let request = timeline::with_context(&DecisionsRequest { containing, last });
+        let on_disk = read_local(site, &request)?;
         let (daemon, status) = self.connect(site).await;
         let nodes = self.nodes(site, &status);
-        let summary = timeline::summarize(daemon, &status, &nodes, request, Ok(on_disk)).await;
+        Ok(Box::pin(timeline::summarize(daemon, &status, &nodes, &request, Ok(on_disk))).await)
+    }
 
+    /// A name stands for several IDs after a replacement, so this reads the whole logs and filters them here.
+    async fn summarize_member(&self, site: &Site, name: &str) -> Result<Summary, Failure> {
+        let mut summary = self.summarize(site, None, u32::MAX).await?;
+        if summary.keep_mentions(name) {
+            return Ok(summary);
+        }
+
+        // etcd prints IDs without their leading zeros.
+        match name.parse::<MemberId>() {
+            Ok(id) => self.summarize(site, Some(id.to_string()), self.last).await,
+            Err(_) => Err(invalid_member(format!("no member is named {name:?}; pass a name that `e2d why` shows"))),
+        }
+    }
+
+    fn print_table(&self, site: &Site, summary: &Summary, detail: &WhyDetail) -> Result<(), Failure> {
         let is_shown = |row: &Row| detail.all || !row.is_routine;
         print(&table(&summary.select(self.last as usize, is_shown), !self.local))?;
 
+        match (summary.rows.is_empty(), self.member) {
+            (true, Some(_)) => note("no decision mentions this member; pass its name or its full ID"),
+            (true, None) => note(&format!("{} has no readable decisions; check --data-dir", site.data_dir)),
+            (false, _) => {}
+        }
         if !summary.rows.iter().all(is_shown) {
             note("routine steps are hidden; add --all to show them");
         }

@@ -8,6 +8,8 @@ use std::collections::BTreeMap;
 
 /// The number of hexadecimal digits in an ID.
 const ID_DIGITS: usize = 16;
+/// The digits of the node ID that distinguish nodes with the same `--name`.
+pub(crate) const SUFFIX_DIGITS: usize = 4;
 /// The prefixes after which an ID is replaced: nouns, and the start and separator of a list. Anywhere else, an ID may
 /// be the argument of a command.
 const PREFIXES: [&str; 6] = ["member ", "learner ", "node ", "from ", ": ", ", "];
@@ -82,6 +84,14 @@ impl Names {
 /// Splits a member name into the node's name and its ID.
 pub(crate) fn split(name: &str) -> Option<(&str, &str)> {
     name.rsplit_once('-').filter(|(_, id)| is_id(id))
+}
+
+/// Returns whether `text` names this etcd member: by its node's name, optionally followed by the start of its node ID,
+/// as `e2d why` and the status page show nodes that share a name.
+pub(crate) fn is_named(member_name: &str, text: &str) -> bool {
+    let Some((label, _)) = split(member_name) else { return member_name == text };
+    let has_suffix = text.len() > label.len() + SUFFIX_DIGITS;
+    text == label || (has_suffix && member_name.starts_with(text))
 }
 
 /// Returns whether `word` has the form of a member or node ID.

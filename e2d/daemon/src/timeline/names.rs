@@ -3,12 +3,10 @@
 use super::Event;
 use crate::journal::Note;
 use crate::proto::StatusReply;
-use crate::status::names::{NEEDS_ID, is_id, split};
+use crate::status::names::{NEEDS_ID, SUFFIX_DIGITS, is_id, is_named, split};
 use e2d_core::base::id::Digest;
 use std::collections::BTreeMap;
 
-/// The digits of the node ID that distinguish nodes with the same `--name`.
-const SUFFIX_DIGITS: usize = 4;
 /// As in `e2d snapshot list`.
 const SNAPSHOT_DIGITS: usize = 12;
 
@@ -56,9 +54,14 @@ impl DisplayNames {
         self.0.get(id).map(String::as_str)
     }
 
+    /// Returns the display names of all the members, past and present, that `text` names.
+    pub(crate) fn matching(&self, text: &str) -> Vec<&str> {
+        let entries = self.0.iter().filter(|(key, shown)| *shown == text || is_named(key, text));
+        entries.map(|(_, shown)| shown.as_str()).collect()
+    }
+
     /// Replaces the known IDs in `text`, and abbreviates snapshot IDs.
     pub(crate) fn apply(&self, text: &str) -> String {
-        let is_separator = |c: char| " ,;:()".contains(c);
         let needs_ids = NEEDS_ID.iter().any(|command| text.contains(command));
 
         let mut named = String::new();
@@ -82,4 +85,9 @@ impl DisplayNames {
         }
         named
     }
+}
+
+/// Returns whether a character ends a name or an ID in a message.
+pub(super) fn is_separator(character: char) -> bool {
+    " ,;:()".contains(character)
 }

@@ -1,5 +1,6 @@
 //! Prepares the decision logs for `e2d why` and the status page.
 
+use super::names::is_separator;
 use super::rows::{self, Row, State};
 use super::{DisplayNames, Gap, Node, Timeline, collect, routine};
 use crate::admin::Target;
@@ -114,6 +115,16 @@ impl Summary {
             gap.cause = names.apply(&gap.cause);
         }
         Self { rows: all, gaps, departed: Vec::new(), names }
+    }
+
+    /// Keeps the rows that mention a member with this name, also one that has been replaced. Returns `false` if no
+    /// member has had the name.
+    pub(crate) fn keep_mentions(&mut self, name: &str) -> bool {
+        let names = self.names.matching(name);
+        let mentions = |text: &str| text.split(is_separator).any(|word| names.contains(&word));
+
+        self.rows.retain(|row| mentions(&row.entry.act) || mentions(&row.entry.outcome));
+        !names.is_empty()
     }
 
     /// Selects `last` rows, oldest first: the ongoing waits however old they are, and then the newest of the rest.

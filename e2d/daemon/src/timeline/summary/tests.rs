@@ -113,3 +113,21 @@ fn removed_members_keep_their_names_and_commands_keep_their_ids() {
         assert_eq!(names.apply(text), text);
     }
 }
+
+#[test]
+fn a_name_selects_the_member_that_was_replaced_too() {
+    let named = |id, name: &str| Note::Member { id: MemberId(id).to_string(), name: name.into() }.to_entry(at(1));
+    let log = [
+        named(7, "db-1-ef64000000000000"),
+        named(8, "db-10-abcd000000000000"),
+        done(2, &format!("remove member {}: it is gone", MemberId(7))),
+        done(3, &format!("add node {} as a learner", NodeId(1))),
+        done(4, &format!("defragment member {}", MemberId(8))),
+    ];
+
+    for (name, count) in [("db-1", 2), ("db-1-ef64", 1), ("db-10", 1), ("db", 0)] {
+        let mut summary = summary(&log, None);
+        assert_eq!(summary.keep_mentions(name), count > 0, "{name}");
+        assert_eq!(summary.rows.len(), count, "{name}");
+    }
+}
