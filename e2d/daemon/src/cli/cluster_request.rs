@@ -64,7 +64,7 @@ pub(super) fn run(
         let what = &reply.what;
         print(&match (wait_args.output, reply.ordered) {
             (Format::Json, _) => json(&reply)?,
-            (Format::Table, true) => format!("requested: {what}\nNext: e2d status --watch\n"),
+            (Format::Table, true) => format!("requested: {what}\nNext: {}\n", site.append_to("e2d status --watch")),
             (Format::Table, false) => format!("would {what}\ndry run: nothing was changed; add --yes to proceed\n"),
         })
     })

@@ -49,7 +49,8 @@ impl ReportArgs {
         let observed = rpc::block_on(async {
             let status = status::fetch(&self.site, &site).await?.reply;
             let chart = page::Activity::default().chart(&site, &status, CHART_TIMEOUT).await;
-            Ok(page::observe(status, chart, &site.data_dir, &self.site.socket(&site), self.last).await)
+            let flags = self.site.append_to("");
+            Ok(page::observe(status, chart, &site.data_dir, &self.site.socket(&site), self.last, flags).await)
         })?;
         let html = page::render(&observed, Mode::Report)?.html;
         let default = || observed.at.strftime("e2d-report-%Y%m%dT%H%M%SZ.html").to_string().into();

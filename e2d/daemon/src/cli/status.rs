@@ -58,7 +58,13 @@ impl StatusArgs {
     pub fn execute(&self) -> Result<(), Failure> {
         let view = show(&self.site, self.watch, |view| match self.output {
             Format::Json => json(&view.reply),
-            Format::Table => Ok(render::status(&view.reply, view.source, Timestamp::now())),
+            Format::Table => {
+                let mut reply = view.reply.clone();
+                if let Some(Health { next, .. }) = &mut reply.health {
+                    *next = health::select_node(next, &self.site.append_to(""));
+                }
+                Ok(render::status(&reply, view.source, Timestamp::now()))
+            }
         })?;
         if self.check { check(view.reply.health.unwrap_or_default()) } else { Ok(()) }
     }

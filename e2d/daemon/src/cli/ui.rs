@@ -53,7 +53,8 @@ impl UiArgs {
                 async move {
                     let status = status::fetch(&args, &site).await?.reply;
                     let chart = activity.lock().await.chart(&site, &status, CHART_TIMEOUT).await;
-                    Ok(page::observe(status, chart, &site.data_dir, &args.socket(&site), last).await)
+                    Ok(page::observe(status, chart, &site.data_dir, &args.socket(&site), last, args.append_to(""))
+                        .await)
                 }
             };
             page::serve(listener, observe).await.map_err(listen_failed)

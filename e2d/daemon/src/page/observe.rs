@@ -27,6 +27,8 @@ pub(crate) struct Observed {
     /// The number of decisions to show per node.
     pub(super) last: usize,
     pub(super) changes: Option<Changes>,
+    /// The flags that make a suggested command select this node, each after a space.
+    pub(super) flags: String,
 }
 
 /// Collects the `last` decisions and the leader's status. The page reports whatever is unavailable.
@@ -36,6 +38,7 @@ pub(crate) async fn observe(
     data_dir: &Utf8Path,
     socket: &Utf8Path,
     last: u32,
+    flags: String,
 ) -> Observed {
     let at = Timestamp::now();
     let daemon = if status.down { None } else { admin::connect(socket).await.ok() };
@@ -48,7 +51,7 @@ pub(crate) async fn observe(
 
     let timeline = Box::pin(timeline::summarize(daemon.clone(), &status, &nodes, &request, on_disk));
     let (leader, timeline) = tokio::join!(leader(daemon, &status), timeline);
-    Observed { at, status, leader, nodes, timeline, last: last as usize, changes }
+    Observed { at, status, leader, nodes, timeline, last: last as usize, changes, flags }
 }
 
 async fn leader(daemon: Option<AdminClient<Channel>>, status: &StatusReply) -> Option<StatusReply> {

@@ -35,6 +35,7 @@ pub(crate) fn render(observed: &Observed, mode: Mode) -> Result<Page, Failure> {
     let nonce = format!("{:032x}", rand::random::<u128>());
     let policy = format!("default-src 'none'; style-src 'nonce-{nonce}'; base-uri 'none'; form-action 'none'");
     let mut values = json!(view::of(observed));
+    values["flags"] = json!(observed.flags);
     redact_all(&mut values);
     let style = include_str!("page.css");
     values["page"] =

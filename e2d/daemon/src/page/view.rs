@@ -97,6 +97,10 @@ fn problems(observed: &Observed) -> Vec<Health> {
             problems.push(Health { state: health::DEGRADED.into(), message, ..problem });
         }
     }
+
+    for problem in &mut problems {
+        problem.next = health::select_node(&problem.next, &observed.flags);
+    }
     problems
 }
 

@@ -79,6 +79,17 @@ fn health(state: &str, reason: impl Display, message: impl Into<String>) -> Heal
     Health { state: state.to_owned(), reason, message: message.into(), next }
 }
 
+/// Adds `flags`, which select the local node and each start with a space, to a suggested command. Leaves the commands
+/// that are meant for another node, or that do not take these flags.
+pub(crate) fn select_node(next: &str, flags: &str) -> String {
+    let (command, comment) = next.split_at(next.find("  # ").unwrap_or(next.len()));
+    let subcommand = command.trim_start_matches("sudo ").strip_prefix("e2d ").and_then(|rest| rest.split(' ').next());
+
+    let takes_flags = !matches!(subcommand, None | Some("doctor" | "pki" | "run"));
+    let is_for_another_node = comment.starts_with("  # on ");
+    if takes_flags && !is_for_another_node { format!("{command}{flags}{comment}") } else { next.to_owned() }
+}
+
 fn with_next(problem: Health, next: &str) -> Health {
     Health { next: next.to_owned(), ..problem }
 }

@@ -555,7 +555,8 @@ fn disk_loss_before_the_final_snapshot_loses_nothing() -> Result<()> {
     harness.start_unblocked()?;
     let is_paused = |status: &Value| is_waiting(status, "Paused");
     harness.cluster.wait_status(0, "the node to report the pause", is_paused)?;
-    ensure!(harness.cluster.wait_health(0, "unavailable: Paused")?.ends_with("Next: e2d resume\n"));
+    let next = format!("Next: e2d resume --data-dir={}\n", harness.cluster.data_dir(0));
+    ensure!(harness.cluster.wait_health(0, "unavailable: Paused")?.ends_with(&next));
     let (result, progress) = harness.cluster.outputs(0, &["resume"])?;
     ensure!(progress.contains("submitting the resume request") && progress.contains("note: epoch "), "{progress}");
     ensure!(result.lines().count() == 1 && result.contains("is live and serving"), "{result}");

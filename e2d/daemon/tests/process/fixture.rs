@@ -282,7 +282,9 @@ impl Cluster {
     pub(crate) fn run_fix(&self, n: usize, prefix: &str) -> Result<String> {
         let command = wait_for(WAIT_TIMEOUT, &format!("n{n}: the fix `{prefix}`"), || -> Result<String> {
             let text = self.run_ok(n, &["status"])?;
-            let mut fixes = text.split("\nFix, ").skip(1).filter_map(|fix| fix.lines().nth(1));
+            // A fix that is also the next command is printed only as that.
+            let next = text.lines().filter_map(|line| line.strip_prefix("Next: "));
+            let mut fixes = text.split("\nFix, ").skip(1).filter_map(|fix| fix.lines().nth(1)).chain(next);
             Ok(fixes.find(|line| line.trim_start().starts_with(prefix)).context(text.clone())?.to_owned())
         })?;
         let binary = std::path::PathBuf::from(e2d().get_program());

@@ -25,7 +25,8 @@ fn hold_suspends_automatic_actions_and_survives_restarts() -> Result<()> {
         cluster.wait_status(n, "the hold to arrive", held)?;
     }
     let shown = cluster.wait_health(0, "degraded: HoldActive")?;
-    ensure!(shown.contains("remaining: network maintenance") && shown.ends_with("Next: e2d release\n"), "{shown}");
+    ensure!(shown.contains("remaining: network maintenance"), "{shown}");
+    ensure!(shown.lines().last().is_some_and(|next| next.starts_with("Next: e2d release --data-dir=/")), "{shown}");
     // The hold survives a restart, even when no peer is up to gossip it.
     ensure!(cluster.stop(0)?.success());
     ensure!(cluster.stop(1)?.success());
@@ -114,6 +115,8 @@ fn members_are_selected_by_name_and_dry_runs_change_nothing() -> Result<()> {
     let defragmented = wait_for(WAIT_TIMEOUT, "the defragmentation", || cluster.run_ok(leader, &["defrag", name]))?;
     ensure!(defragmented.lines().count() == 1 && defragmented.contains(id), "{defragmented}");
     cluster.assert_prints(leader, &["why", name, "-o", "json"], &["defragment", id])?;
+    cluster.assert_prints(leader, &["why", name], &["defragment member"])?;
+    cluster.assert_fails(leader, 2, &["why", "nobody"], &["no member is named"])?;
     cluster.assert_fails(leader, 1, &["members", "remove", name, "-y"], &["MemberAlive: ", id])?;
     cluster.assert_fails(leader, 2, &["defrag", "nobody"], &["no member is named"])?;
     cluster.assert_prints(leader, &["pause", "--dry-run"], &["nothing was changed"])?;

@@ -200,3 +200,13 @@ fn differing_backup_settings_hide_no_other_problem() {
 
     assert_eq!(reasons, ["ReplicaFailed", "BackupSettingsDiffer"]);
 }
+
+#[test]
+fn only_commands_for_this_node_get_its_flags() {
+    assert_eq!(select_node("e2d resume", " --data-dir=d"), "e2d resume --data-dir=d");
+    assert_eq!(select_node("e2d recover  # dry run", " --data-dir=d"), "e2d recover --data-dir=d  # dry run");
+
+    for other in ["", "journalctl -u e2d", "e2d pki renew", "e2d status  # on the leader"] {
+        assert_eq!(select_node(other, " --data-dir=d"), other);
+    }
+}
