@@ -31,6 +31,10 @@ fn both_binaries_follow_the_conventions() {
         let commands: Vec<&str> = headings.map(|line| line.trim_start_matches(['#', ' '])).collect();
         assert!(commands.len() >= 40, "{commands:?}");
 
+        // Help is wrapped at this width, and a wrapped example cannot be pasted.
+        let examples = reference.lines().filter(|line| line.starts_with(&format!("  {program} ")));
+        problems.extend(examples.filter(|line| line.len() > 100).map(|line| format!("too long: {line}")));
+
         assert_grouped(program, &commands);
         for command in commands {
             let help = stdout(&format!("{command} --help"));
