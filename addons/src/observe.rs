@@ -14,6 +14,9 @@ use jiff::Timestamp;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
+/// An object that keeps changing may be applied needlessly after this many attempts, which does no harm.
+const MAX_REREADS: usize = 5;
+
 /// What to do when another tool owns a field or a release.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Conflicts {
@@ -64,7 +67,7 @@ impl Spec {
         let tls_secrets = certificate::ADDONS.map(Certificate::secret);
         let inventory_config_map = Inventory::default().parent();
         objects.extend(tls_secrets.iter().chain([&inventory_config_map]).cloned());
-        let live = by_id(concurrently(objects.iter().map(|object| api.get(object))).await?);
+        let mut live = by_id(concurrently(objects.iter().map(|object| api.get(object))).await?);
         let inventory = Inventory::parse(live.get(&inventory_config_map.id), &self.input.cluster)?;
 
         // Render again with what only the cluster knows: its version, its addresses and its existing certificates.
@@ -82,7 +85,23 @@ impl Spec {
             object.body["metadata"]["labels"][PART_OF] = inventory::id().into();
         }
 
-        let dry_runs = if scope.applies() { dry_run(api, &desired.objects, conflicts).await? } else { BTreeMap::new() };
+        let mut dry_runs = BTreeMap::new();
+        if scope.applies() {
+            dry_runs = dry_run(api, &desired.objects, conflicts).await?;
+        }
+
+        // What a controller wrote between an object's read and its dry run would look like a change to apply.
+        for object in &desired.objects {
+            for _ in 0..MAX_REREADS {
+                if !versions_differ(live.get(&object.id), dry_runs.get(&object.id)) {
+                    break;
+                }
+                live.remove(&object.id);
+                live.extend(by_id(vec![api.get(object).await?]));
+                dry_runs.extend(by_id(vec![api.dry_run(object, conflicts).await?]));
+            }
+        }
+
         // All objects with the inventory's label, including those that are no longer configured.
         let members = members(api, &inventory).await?;
         let releases = release::list(api).await?;
@@ -113,6 +132,12 @@ fn certificates(secrets: &[Object], live: &BTreeMap<Id, Value>, now: Timestamp) 
         Ok((addon.clone(), certificate.map_err(|error| Error::new(Code::AddonCertificateFailed, error).at(addon, id))?))
     });
     pairs.collect()
+}
+
+/// A dry run of an update keeps the `resourceVersion` of the object that it started from.
+fn versions_differ(live: Option<&Value>, dry_run: Option<&Value>) -> bool {
+    let (Some(live), Some(dry_run)) = (live, dry_run) else { return false };
+    live["metadata"]["resourceVersion"] != dry_run["metadata"]["resourceVersion"]
 }
 
 fn by_id(bodies: Vec<Option<Value>>) -> BTreeMap<Id, Value> {
