@@ -49,6 +49,7 @@ impl Values<'_> {
                 template::interpolate(image, &|name| self.get(name))?
             }
             ("facts", key) => aws::fact(input, key)?,
+            // The value of kube2iam's Pod annotation. Web identity needs none.
             ("pod_role", addon) if self.is_enabled("kube2iam") && !features.web_identity => {
                 iam::pod_role(input, addon)?.into()
             }

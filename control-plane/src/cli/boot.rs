@@ -113,6 +113,7 @@ impl BootArgs {
             backups: self.backups.clone(),
             retention_days: file.e2d_snapshot_retention_time,
             aws: self.aws.clone(),
+            // `--root` changes where files are written, not the paths inside them.
             root: "/".into(),
         };
 

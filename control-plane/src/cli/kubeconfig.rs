@@ -76,7 +76,7 @@ impl KubeconfigArgs {
             Failure::boxed(Exit::Usage, error.into(), Some("pass --server https://ADDRESS:PORT".into()))
                 .reason(Code::ApiEndpointUnknown)
         })?;
-        // An older controller's certificate lacks its Elastic IP, so clients verify a fixed name instead.
+        // Older releases left the Elastic IP out of the API server's certificate, so verify a name that it always has.
         let tls_server_name = is_public_address(&server).then_some(SERVER_NAME);
         let mut endpoint = Endpoint { file: &file, cluster, name: &name, server, tls_server_name };
 

@@ -28,7 +28,8 @@ impl AddonsArgs {
         let is_online = !matches!(self.command, Command::List(_) | Command::Render { .. });
         let has_file = self.file.is_some() || Utf8Path::new(DEFAULT_FILE).exists();
 
-        // An exported KUBECONFIG must not change how a file is rendered, and facts describe a real account.
+        // A local control plane is recognized by the selected kubeconfig. Given a cluster file, don't look for one in
+        // offline commands, whose output must not depend on KUBECONFIG, or with `--facts`, which implies AWS.
         let may_be_local = !has_file || (is_online && self.facts.is_none());
         let defaults_to_local = !has_file;
         let local = if may_be_local { Local::find(&connection, defaults_to_local) } else { None };

@@ -140,8 +140,8 @@ impl<'a, S: Site> Restore<'a, S> {
             response?;
         }
 
-        // The API has accepted writes since the snapshot. A time also replays the deltas that hold them, but a time
-        // in the new epoch would select the restored data.
+        // Make the undo point a time, so that it includes the writes made since the snapshot. Use the latest time known
+        // to be in the old epoch: one in the new epoch would select the restored data.
         let undo_at = if lineage_after.epoch == epoch { returned_at } else { sent_at };
         let record = Record { undo: Selector::At(format!("{undo_at:.3}")), ..record };
         self.site.write_record(&serde_json::to_value(&record)?).await?;

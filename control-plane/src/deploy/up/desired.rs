@@ -126,8 +126,8 @@ impl Request {
         let mut config = self.config.clone();
         config.downloads.extend(release.downloads.clone());
 
-        // The source's replica may have been deleted since, and its name reused for this cluster's own.
-        // In that case it is no longer a restore source.
+        // `source` is the backup replica that `--restore-from` named. Ignore it if this cluster's own replica now has
+        // its URL, which happens if it was deleted and its name reused.
         let own_replica_url = features.replica.as_ref().map(|names| names.backup_url(&target.account));
         let source = self.origin.as_ref().map(|origin| origin.source.replica_names());
         features.restore_source = source.filter(|names| Some(names.backup_url(&target.account)) != own_replica_url);

@@ -27,7 +27,7 @@ pub(super) async fn complete(
     world: &mut World,
     values: &mut Values,
 ) -> Result<()> {
-    // The last deletion of each claim and volume that began before the revision.
+    // For each claim and volume, the last deletion that began before `revision`.
     let mut earlier_deletions = Earlier::new();
     let has_claim_templates = stateful_sets(world).any(|(.., templates)| !templates.names.is_empty());
     if has_claim_templates {
@@ -38,6 +38,7 @@ pub(super) async fn complete(
         }
     }
 
+    // If the target itself is a terminating claim or volume, clear its deletion timestamp.
     if [CLAIMS, VOLUMES].contains(&world.target.resource.as_str()) {
         include_as_undeleted(&world.target.clone(), None, world, values)?;
     }

@@ -34,6 +34,7 @@ pub(in crate::deploy::maintenance) fn next(world: &World, record: &Record, appli
     };
 
     if pause.phase == Phase::Draining {
+        // Drain the workers and scale their groups to zero.
         if let Some(step) = agents::stop(world, applied)? {
             return Ok(step);
         }

@@ -39,7 +39,7 @@ pub(in crate::deploy::maintenance) fn next(world: &World, record: &Record, force
         return Ok(Step::Apply(Action::ResumeEtcd { through: controller.address }));
     }
 
-    // Workloads need not wait for a zone that has no capacity.
+    // Start the workers as soon as one API server serves: another controller's zone may be out of EC2 capacity.
     let is_api_serving = world.nodes.is_ok() && world.controllers.iter().any(Controller::is_serving);
     if is_api_serving {
         if let Some((group, size)) = sizes_to_restore.into_iter().next() {
@@ -48,7 +48,7 @@ pub(in crate::deploy::maintenance) fn next(world: &World, record: &Record, force
         if let Some(action) = delete_or_uncordon_nodes(world) {
             return Ok(Step::Apply(action));
         }
-        // From here on, `roll` must be able to replace a controller that stays unhealthy.
+        // Clear the pause before the health checks, or `roll` would refuse to replace an unhealthy controller.
         if record.pause.is_some() {
             return Ok(Step::Save(Record { started: true, pause: None, ..record.clone() }));
         }

@@ -96,6 +96,8 @@ pub(in crate::deploy::maintenance) fn next(
         return Ok(Step::Refuse(Problem::new(Code::ClusterPaused, "the cluster is paused", hint)));
     }
 
+    // The progress to save. `forced` lists the instances to replace even if they are up to date. `current` is the
+    // controller replacement in progress, which each step sets through `record_with`.
     let roll =
         Roll { forced: forced(world, record, options), current: None, ..record.roll.clone().unwrap_or_default() };
     let record_with = |current| Record { roll: Some(Roll { current, ..roll.clone() }), ..record.clone() };

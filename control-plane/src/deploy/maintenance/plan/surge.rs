@@ -61,7 +61,8 @@ impl Replacing<'_> {
                 return Ok(Next::Save(Surge { is_terminated: true, ..surge.clone() }));
             }
 
-            // If the worker is gone but the group has not shrunk, as after a Spot interruption, choose another.
+            // Terminating a worker also shrinks the group. If it left without that, as after a Spot interruption, fall
+            // through and choose another.
             let has_left = self.instance(id).is_none_or(GroupInstance::is_terminating);
             let has_shrunk = desired <= surge.desired;
             if surge.is_terminated || (has_left && has_shrunk) {
@@ -70,14 +71,14 @@ impl Replacing<'_> {
         }
 
         let workers = self.world.workers_of(self.node_group);
-        // An instance that a raised minimum requires is not a spare one.
+        // Growth from a raised minimum size does not count, because the group cannot shrink back.
         let has_grown = desired > surge.desired.max(min);
         if has_grown {
             return self.remove_one_worker(surge, &workers);
         }
 
-        // The group has no extra worker. End the surge if its recorded sizes are stale, if it was abandoned, or if
-        // nothing is left to replace.
+        // The group has no extra worker. End the surge if its recorded sizes are stale, if it gave up on launching a
+        // worker in the zone of the volumes, or if nothing is left to replace.
         let is_resized = (desired, max) != (surge.desired, surge.max);
         let has_worker_to_replace = || workers.iter().any(|worker| needs_replacement(worker, self.forced));
         if is_resized || surge.is_abandoned || !has_worker_to_replace() {

@@ -77,7 +77,7 @@ pub(super) fn read(template: &Template, scripts: &BTreeMap<String, String>) -> S
         settings.insert(("LoadBalancer".into(), "Domains".into()), setting);
     }
 
-    // An output with a reference only repeats a resource.
+    // Skip the outputs that only repeat a resource: those of node groups, and those with a `${...}` reference.
     for (key, value) in template.outputs().filter(|(key, value)| !is_node_group(key) && !value.contains("${")) {
         let name = OUTPUTS.iter().find(|(output, _)| output == key).map(|(_, name)| (*name).to_owned());
         settings.insert(("Outputs".into(), key.clone()), Setting { name, ..Setting::new(Content::Value(value)) });

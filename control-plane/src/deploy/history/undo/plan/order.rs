@@ -46,7 +46,7 @@ pub(super) fn groups(world: &World, verdicts: &Verdicts) -> Vec<Vec<Name>> {
     let mut dependents_of: BTreeMap<&Name, Vec<&Name>> = BTreeMap::new();
     for name in verdicts.keys().filter_map(if_restored) {
         let object = &world.past[name];
-        let claim = match &object.details {
+        let claim_of_volume = match &object.details {
             Details::Volume { claim: Some((claim, _)), .. } if verdicts.get(claim) == Some(&Verdict::Restore) => {
                 Some(claim)
             }
@@ -57,7 +57,12 @@ pub(super) fn groups(world: &World, verdicts: &Verdicts) -> Vec<Vec<Name>> {
         let containers =
             name.containers().filter_map(|one| if_restored(&one)).map(|one| (one, is_namespace_default(name)));
         // A dependent joins its owner's group, unless that is a CRD or a namespace (ranks 0 and 1).
-        let owners = world.owners_of(object).chain(claim).filter_map(if_restored).map(|owner| (owner, rank(owner) > 1));
+        let owners = world
+            .owners_of(object)
+            .chain(claim_of_volume)
+            .filter_map(if_restored)
+            .map(|owner| (owner, rank(owner) > 1));
+        // An owned StatefulSet joins its claims' group, so that its owner's controller cannot recreate it first.
         let has_restored_owner = world.owners_of(object).any(|owner| if_restored(owner).is_some());
         let claims =
             preceding_claims(world, name).into_iter().filter_map(if_restored).map(|one| (one, has_restored_owner));
