@@ -151,7 +151,8 @@ impl Items {
             _ => None,
         };
 
-        // A relayed item is accepted once more when its publisher confirms it directly.
+        // The same counter means the same item, even if the bump differs. A relayed item is accepted once more when
+        // its origin sends it directly.
         let is_same_item = stored.is_some_and(|entry| entry.version.counter == counter);
         let confirms_relayed = is_same_item && direct && stored.is_some_and(|entry| !entry.direct);
         match stored {

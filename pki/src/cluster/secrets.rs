@@ -144,8 +144,8 @@ pub async fn create_missing(
 ) -> Result<Vec<String>, SecretsError> {
     let mut created = Vec::new();
 
-    // In each pair, the second secret is created before the first. Read the later one first, so that a concurrent run
-    // is not mistaken for a loss.
+    // Check for lost keys. Each pair is (created later, created earlier), and is read in that order, so that a
+    // concurrent run is not mistaken for a loss.
     let cas = ClusterCa::ALL.map(|cluster_ca| (secret_name(cluster_ca, "crt"), secret_name(cluster_ca, "key")));
     let [private_key_name, public_key_name] = SERVICE_ACCOUNT_KEY_FILES;
     let others =

@@ -374,6 +374,7 @@ impl Reconciler {
         self.publish(&plan.report);
 
         let actions: Vec<(Track, Action)> = plan.actions().map(|(track, action)| (track, action.clone())).collect();
+        // Tell the delta writer which stream to write, if any.
         send_if_changed(&self.observers.recording, plan.recording);
         // An action that chooses a backup waits for a fresh listing, which may show another member's final delta.
         let awaits_listing = self.awaits_listing(plan.node.as_ref());
@@ -397,7 +398,7 @@ impl Reconciler {
         for (track, action) in actions {
             let name = decision_names.next().unwrap_or_default();
 
-            // Exiting during a start would leave etcd unsupervised.
+            // Before exiting, let the running action finish: it may be starting etcd, which would be left unsupervised.
             if let Action::Refuse { why } = action {
                 if !self.is_idle(track) {
                     continue;

@@ -92,7 +92,8 @@ impl Watcher {
             self.reissued_at = Some(Instant::now());
         }
 
-        // A file that was refused as not yet valid becomes valid without changing.
+        // A certificate becomes valid without its file changing, so retry a reload that was refused.
+        // `reissued_at` is set only if an earlier poll found one not yet valid.
         let became_valid = !is_not_yet_valid && self.reissued_at.take().is_some() && !certificates.is_current();
         let file_stamps = stamps(certificates);
         // A renewal replaces several files, so wait until they stop changing.

@@ -45,6 +45,7 @@ fn replica_remedy(reason: &Reason, url: &str) -> Option<String> {
 fn remedies(world: &World, reason: &Reason) -> Vec<String> {
     let one = |text: &str| vec![text.to_owned()];
     match reason {
+        // The nodes in `away` answered the startup check from an unexpected address.
         Reason::AnswersMissing { away, .. } if !away.is_empty() => {
             away.iter().filter_map(|node| reattach(world, *node)).chain(quorum_advice(world, away)).collect()
         }
@@ -60,10 +61,10 @@ fn remedies(world: &World, reason: &Reason) -> Vec<String> {
             lines
         }
 
-        Reason::SnapshotDamaged { left, .. } => {
+        Reason::SnapshotDamaged { left: restorable, .. } => {
             let mut lines = one("if you have an intact copy of the snapshot or delta, such as an earlier S3 version, \
                 put it back and verify it with `e2d snapshot verify`");
-            if let Some((_, revision)) = left {
+            if let Some((_, revision)) = restorable {
                 lines.push(format!("to accept the loss: `e2d restore --revision {revision} --cluster --yes`"));
             }
             lines
@@ -86,12 +87,13 @@ fn remedies(world: &World, reason: &Reason) -> Vec<String> {
             format!("to keep epoch {newer} instead: `e2d recover --quarantine --yes --no-wait` on each of these nodes"),
         ],
 
-        // With `--lineage`, there is no lineage object that could hold a restore request.
+        // A surviving disk's final snapshot contradicts the deltas, so the operator must choose between them.
+        // `e2d restore` needs a stored lineage object, which a start with `--lineage` lacks.
         Reason::BackupsConflict { snapshot, .. } if world.stored_lineage().is_none() => {
             vec![format!("to keep the backups up to the gap, move snapshot {snapshot} out of the backup store")]
         }
-        Reason::BackupsConflict { snapshot, left, .. } => {
-            let backups = left.map(|revision| {
+        Reason::BackupsConflict { snapshot, left: restorable, .. } => {
+            let backups = restorable.map(|revision| {
                 format!("to keep the backups up to the gap: `e2d restore --revision {revision} --cluster --yes`")
             });
             let disk = format!("to keep the surviving disk: `e2d restore {snapshot} --cluster --yes`");

@@ -230,6 +230,7 @@ fn membership(reply: &StatusReply) -> Vec<Health> {
     let lacks_voters = (1..wanted).contains(&count);
     if lacks_voters {
         let is_drained = reply.waiting.iter().any(|wait| has_code(wait, &[Core::NodeDrained]));
+        // The replacement is this spare, unless it was drained, or a member that is a learner or has not started.
         let is_joining = !is_drained && (is_spare(reply) || reply.members.len() > count);
         let step = if is_joining { "a replacement is pending" } else { "start a replacement node" };
         let message = format!("the cluster has {count} of {wanted} voting members; {step}");

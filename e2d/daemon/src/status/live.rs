@@ -326,7 +326,7 @@ fn store(url: String, world: &World, metrics: &Stats) -> Store {
     let age = |taken| u64::try_from(Timestamp::now().duration_since(taken).as_secs()).unwrap_or_default();
     let store = backups::summary(snapshots, world.lineage());
 
-    // `not_recorded` explains why changes are not being backed up. A reason in the statistics takes precedence.
+    // `not_recorded` explains why changes are not being backed up. An upload error takes precedence.
     let is_broken = deltas::stream_to_write(world).is_some() && !deltas::are_restorable(world);
     let not_recorded = if is_broken && metrics.not_recorded.is_empty() {
         "the delta chain is broken until the next snapshot".to_owned()

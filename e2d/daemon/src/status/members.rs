@@ -47,13 +47,15 @@ impl State {
         let peer = reply.peers.iter().find(|peer| peer.alive && node == Some(peer.node.as_str()));
 
         match (peer, member.present) {
-            // A new leader has not counted any Raft traffic yet, so the peer's own report takes precedence.
+            // Trust the peer's own `serves`, because a new leader has seen no Raft traffic yet. Fall back to `present`
+            // for an older daemon, which does not report it.
             (Some(peer), present) if is_serving(peer) && peer.serves.or(present) != Some(false) => Self::Up,
             // The node is alive, but has not gossiped its state yet.
             (Some(peer), _) if peer.etcd.is_empty() => Self::Unknown,
             (Some(_), _) => Self::NotServing,
             // etcd has Raft contact, but the e2d that should supervise it is not alive in gossip.
             (None, Some(true)) if node.is_some() => Self::Unsupervised,
+            // A member that e2d does not manage never gossips, so only Raft contact shows its health.
             (None, Some(true)) => Self::Up,
             (None, None) if node.is_none() => Self::Unknown,
             (None, _) => Self::Unreachable,

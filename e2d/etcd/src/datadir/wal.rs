@@ -165,7 +165,7 @@ pub(super) fn read(dir: &Utf8Path) -> Result<Wal, WalError> {
 
         loop {
             let offset = segment.offset();
-            let what = match segment.next(is_last).map_err(failed)? {
+            let damage = match segment.next(is_last).map_err(failed)? {
                 Step::Record { kind, data } => match reader.apply(kind, data) {
                     Ok(()) => continue,
                     Err(what) => what.to_owned(),
@@ -177,7 +177,7 @@ pub(super) fn read(dir: &Utf8Path) -> Result<Wal, WalError> {
                 }
                 Step::Damaged(what) => what.to_owned(),
             };
-            return Err(WalError::Damaged { file: name.clone(), offset, what, ids: reader.ids });
+            return Err(WalError::Damaged { file: name.clone(), offset, what: damage, ids: reader.ids });
         }
 
         // The CRC chain continues in the next segment.

@@ -109,7 +109,8 @@ impl Engine {
     /// Of two processes with the same address or node ID, the one with the higher bump (generation number) wins. Each
     /// side uses the reply to tell the other if it must raise its bump to supersede an earlier process.
     pub(super) fn receive_hello_reply(&mut self, reply: &HelloReply) {
-        // If the challenge went to another address than the peer advertises, that address is an alias.
+        // The reply echoes this node's challenge, which records the address that it was sent to. If the peer
+        // advertises a different one, the challenged address is an alias.
         let advertised = reply.from.peer.addr;
         let fresh_echo = reply.echo.filter(|echo| self.challenges.is_fresh(*echo, self.now));
         match fresh_echo {

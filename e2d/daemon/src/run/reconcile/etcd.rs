@@ -96,7 +96,7 @@ impl Reconciler {
         etcd.heard.extend(poll.heard);
         etcd.hash = poll.hash;
 
-        // Restored data can contain the marker key of an earlier restore. This epoch's marker names its claim.
+        // Each restore writes a marker key with its claim. Ignore a marker that an earlier restore left in the data.
         let claim = self.world.state.place.map(|membership| membership.claim.to_string());
         etcd.marked = poll.marker.map(|marker| claim.is_some_and(|claim| marker.contains(&claim)));
 

@@ -117,9 +117,9 @@ impl Reconciler {
         }
 
         let crash_loop = if world.crashes.is_looping() {
-            // Tell the operator whether e2d will replace this member's data from its peers, or why not. If a newly
-            // installed etcd binary may be the cause, even a single-node cluster reports the obstacle itself.
+            // Tell the operator whether e2d will replace this member's data from its peers, or why not.
             let next = match resync::obstacle(world) {
+                // With a new (unproven) etcd binary, use the next arm, which can advise reverting it.
                 Some(_) if world.size() == 1 && !e2d_core::protocol::upgrade::is_unproven(world) => {
                     "there is no other member to resync from"
                 }

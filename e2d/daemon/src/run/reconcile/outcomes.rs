@@ -66,6 +66,7 @@ impl Reconciler {
                 if let Some(revision) = found.conflict {
                     tracing::info!(%revision, "the surviving disk contradicts the deltas; its later writes never committed");
                 }
+                // Deltas that were listed earlier count even if they have since been deleted.
                 self.world.on_deltas_compared(*snapshot, found.conflict, found.last_delta.max(*listed));
             }
             (Action::Disarm, _) => self.on_disarmed(),

@@ -283,7 +283,7 @@ impl Reconciler {
             return true;
         }
 
-        // A failed poll of the store also ends the wait.
+        // A request that depends on the backup store waits for one new poll of it, successful or not.
         let store_poll_times = store.iter().map(|seen| seen.at).chain(store_error.iter().map(|seen| seen.at));
         let has_polled = store_poll_times.max().is_some_and(|at| at > waiting.poll_requested_at);
         needs_store(operation) && policy.has_store && waited < POLL_TIMEOUT && !has_polled
@@ -351,6 +351,7 @@ impl Reconciler {
         let is_dry_run =
             matches!(request.order, Operation::End { dry_run: true, .. } | Operation::Quarantine { dry_run: true });
         let is_resume = matches!(request.order, Operation::End { will: RequestKind::Resume, .. });
+        // `poll_requested_at` advances each time the request is queued again.
         let is_retry = waiting.poll_requested_at > *since;
         match validated {
             // The last poll of the store is outdated, or members that may still be running have time left to respond.
@@ -360,7 +361,7 @@ impl Reconciler {
                 let since = *since;
                 self.enqueue(waiting.request, since);
             }
-            // A member blocks the defragmentation, for example while it catches up after its own.
+            // Defragmenting is not safe yet, for example while the previously defragmented member catches up.
             Err(RequestRefusedError::Unsafe(Reason::NotDefragmented { .. }))
                 if self.world.now.since(*since) < SETTLE_TIMEOUT =>
             {

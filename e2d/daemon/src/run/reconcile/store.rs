@@ -48,7 +48,7 @@ impl Reconciler {
         match trusted {
             Ok(StorePoll { truncated_lineage: Some(version), view, .. }) => self.on_truncated_lineage(version, &view),
             Ok(poll) => {
-                // The metrics are copy-on-write.
+                // `numbers_mut` may clone the metrics.
                 let has_changed = self.metrics.numbers.verified_at != poll.verified_at
                     || self.metrics.numbers.left_out != poll.omitted_snapshots;
                 if has_changed {
@@ -112,6 +112,7 @@ impl Reconciler {
     /// is the upload error in the node's status, and is empty while uploads work.
     pub(super) fn on_delta_progress(&mut self, progress: DeltaProgress) {
         match progress {
+            // The stored deltas now reach this revision.
             DeltaProgress::Through(through) => {
                 self.world.upkeep.recorded = Some(through);
                 if !self.metrics.numbers.not_recorded.is_empty() {
