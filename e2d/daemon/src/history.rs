@@ -131,14 +131,14 @@ impl History {
         let base = self.inventory.snapshots.iter().rfind(|snapshot| snapshot.revision <= after);
         streams.retain(|stream| base.is_none_or(|base| *stream >= base.stream));
 
-        // List one page of each stream first. It shows where the deltas begin, so that no request is spent on snapshots
-        // whose deltas have expired.
+        // An empty range lists just one page. That shows where each stream's deltas begin, so that no request is spent
+        // on snapshots whose deltas have expired.
         let first_pages = self.list(streams.into_iter().map(|stream| (stream, after, after)).collect()).await?;
 
         // Split the rest of each stream at the revisions of its snapshots.
         let mut ranges = Vec::new();
         for (stream, last) in first_pages {
-            // Another writer's delta with the same last revision may be on the next page.
+            // Overlap by one revision: another writer's delta that also ends at `last` may be on the next page.
             let mut from = Revision(last.0 - 1);
             let snapshots = self.inventory.snapshots.iter().filter(|snapshot| snapshot.stream == stream);
             for to in snapshots.map(|snapshot| snapshot.revision.min(until)).chain([until]) {

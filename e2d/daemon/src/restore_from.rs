@@ -154,8 +154,8 @@ pub(crate) async fn select(
         return Err(RestoreFromError::Auth(veto));
     }
 
-    // The new cluster must start above every revision that the source has served (S9). So add one bump for each later
-    // epoch of the source, and the revisions after the restore point.
+    // The new cluster must start above every revision that the source has served (S9). So skip the revisions after the
+    // restore point, and for each later epoch `Policy::bump`, which exceeds what one epoch can write.
     let newest = usable.iter().map(|listed| contents.reachable_revision(listed)).max().unwrap_or(wanted);
     let later_epochs = criteria.epoch.0.saturating_sub(listed.stream().epoch.0);
     let discarded_revisions = newest.0.saturating_sub(wanted.0).max(0).unsigned_abs();
@@ -192,8 +192,8 @@ async fn latest(
     let url = source.store.describe();
     // If the source cluster was being rolled back, the target of that restore is its intended state.
     let pending_request = lineage.and_then(|lineage| lineage.ending.as_ref());
-    if let Some(AfterPause::Restore(source)) = pending_request.map(|request| request.next) {
-        return Ok(source.revision);
+    if let Some(AfterPause::Restore(target)) = pending_request.map(|request| request.next) {
+        return Ok(target.revision);
     }
 
     let choice = choose(contents, criteria);

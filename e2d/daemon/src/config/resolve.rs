@@ -84,6 +84,7 @@ fn draft(reader: &mut Reader<'_>) -> Read<DraftConfig> {
     let site = reader.site(cluster.as_ref().map_or(Size::One, Cluster::size));
     let label = reader.optional(&keys::NAME);
 
+    // Recovery from quorum loss is automatic by default only with both peer discovery and a backup store.
     let discovers = cluster.as_ref().is_ok_and(|cluster| cluster.discovery().is_some());
     let has_store = site.as_ref().is_ok_and(|site| site.store != StoreUrl::None);
     let health = reader.health(discovers && has_store);
@@ -136,10 +137,11 @@ impl DraftConfig {
         self,
         default_route: impl FnOnce() -> Result<IpAddr, RouteError>,
     ) -> Result<Config, InvalidConfigError> {
-        let is_discovered = self.cluster.discovery().is_some() && (self.insecure || self.cluster.size() != Size::One);
+        let must_be_reachable =
+            self.cluster.discovery().is_some() && (self.insecure || self.cluster.size() != Size::One);
         let (host, host_origin) = match (self.host, &self.keys) {
             (Some(configured), _) => configured,
-            (None, None) if !is_discovered => (IpAddr::V4(Ipv4Addr::LOCALHOST), Origin::Default),
+            (None, None) if !must_be_reachable => (IpAddr::V4(Ipv4Addr::LOCALHOST), Origin::Default),
             (None, _) => (default_route().map_err(ConfigError::NoHost)?, Origin::Default),
         };
 

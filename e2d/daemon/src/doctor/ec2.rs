@@ -50,6 +50,7 @@ pub(super) async fn run(checks: &mut Checks, config: &Config) -> Vec<SocketAddr>
             }
         }
     } else {
+        // Any group name tests the permission, so the instance ID serves as one.
         can_discover &=
             record_permission(checks, "autoscaling:DescribeAutoScalingGroups", client.groups(this_instance).await)
                 .is_some();

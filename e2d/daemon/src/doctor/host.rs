@@ -166,6 +166,7 @@ pub(super) async fn peers(checks: &mut Checks, config: &Config, discovered: Vec<
         let mut blocked = Vec::new();
         let mut refused = Vec::new();
         for (port, probe) in probes {
+            // `None` means that the host did not answer.
             match probe.await {
                 Ok(Some(true)) => {}
                 Ok(Some(false)) => refused.push(port),

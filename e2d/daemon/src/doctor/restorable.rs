@@ -129,7 +129,7 @@ async fn inspect(KeyedStore { store, keys }: &KeyedStore, lineage: &[u8]) -> Res
 
     let auditor = Auditor::new(store.clone(), keys.clone());
     let audit = auditor.audit(&contents, lineage.lineage, latest.stream(), Depth::Full).await?;
-    // The audit leaves out the final snapshot of a pause.
+    // `latest` can be ahead of the audit, which ignores the final snapshot of a pause.
     let intact = latest.revision().max(audit.revision.unwrap_or_default());
     // If the snapshot is from an earlier epoch, writes after that epoch's end were discarded by a restore.
     let restorable = epoch_end(&contents, &lineage, latest).map_or(intact, |end| intact.min(end));

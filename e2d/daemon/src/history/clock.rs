@@ -131,27 +131,29 @@ fn readings(backups: &[Backup], now: Timestamp) -> Vec<Reading> {
     let next_time = |i: usize| backups.get(i + 1).map_or(now, |next| next.time);
     let gap_after = |i: usize| next_time(i).duration_since(backups[i].time);
 
-    for (last, before) in backups.iter().enumerate() {
+    for (step_at, before) in backups.iter().enumerate() {
         // How far the clock stepped back after this backup.
-        let step_size = -gap_after(last);
+        let step_size = -gap_after(step_at);
         if step_size <= TOLERANCE {
             continue;
         }
-        let step = ClockStep { before: *before, next: backups.get(last + 1).copied(), next_time: next_time(last) };
+        let step =
+            ClockStep { before: *before, next: backups.get(step_at + 1).copied(), next_time: next_time(step_at) };
         let may_be_forward_jump = |i: &usize| gap_after(*i) >= step_size - TOLERANCE;
 
-        // The clock after the step is right if it leads to the current time without a jump.
+        // Find the nearest forward jump on each side. A timestamp in the future proves that the clock was ahead before
+        // the step, so later gaps do not count.
         let is_in_future = before.time.duration_since(now) > TOLERANCE;
-        let later_jump = if is_in_future { None } else { (last + 1..backups.len()).find(may_be_forward_jump) };
-        let start = (0..last).rev().find(may_be_forward_jump).map_or(0, |jump| jump + 1);
+        let later_jump = if is_in_future { None } else { (step_at + 1..backups.len()).find(may_be_forward_jump) };
+        let first_suspect = (0..step_at).rev().find(may_be_forward_jump).map_or(0, |jump| jump + 1);
 
-        for i in start..=later_jump.unwrap_or(last) {
+        for i in first_suspect..=later_jump.unwrap_or(step_at) {
             // A small step is ordinary drift, and affects only the times that the clock showed twice.
             let is_in_repeated_range = (step.next_time..=before.time).contains(&backups[i].time);
             if step_size > DRIFT || is_in_repeated_range {
                 let reading = &mut readings[i];
                 reading.suspect_step.get_or_insert(step);
-                // The clock is right after the step, so it was ahead before it.
+                // No later jump undid the step, so the step corrected a clock that was ahead.
                 if later_jump.is_none() {
                     reading.estimate = reading.estimate.checked_sub(step_size).unwrap_or(Timestamp::MIN);
                 }

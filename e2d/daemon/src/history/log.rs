@@ -93,7 +93,7 @@ impl History {
                 Err(error) => return Err(error),
             };
 
-            // Another writer's deltas or a snapshot may have the same changes.
+            // Drop the unusable deltas and retry: another writer's deltas or a snapshot may have the same changes.
             let count_before = self.inventory.deltas.len();
             self.inventory.deltas.retain(|name, _| !error.rules_out(name));
             if self.inventory.deltas.len() == count_before {
@@ -177,6 +177,7 @@ impl<F: FnMut(Timestamp, Event)> Reader<'_, F> {
         // Only the deltas that change a selected key are downloaded for their values.
         let mut deltas = DeltaReader::new(&history.store, &history.keys, &to_download, Packs::Use).await;
         for (name, _) in to_download {
+            // The skipped deltas change no selected key, so they count as done even if this download fails.
             self.done = self.done.max(name.follows);
             let Some((_, delta)) = deltas.next().await.map_err(failed)? else { break };
             delta.records.iter().try_for_each(|record| self.emit_record(name.timestamp(), record))?;

@@ -112,7 +112,8 @@ pub(super) async fn run(
             }
         };
 
-        // A stale read can miss the newest keys, so undecryptable deltas break the chain only after a grace period.
+        // A stale read of the store can miss a new encryption key, so undecryptable deltas break the chain only after a
+        // grace period.
         if matches!(end, SessionEnd::Unreadable(..)) {
             unreadable_since.get_or_insert_with(Instant::now);
         } else {
@@ -226,8 +227,8 @@ impl Session {
             auditor.watch_writer(&writer);
         }
 
-        // The watch first replays the last stored revision. Its digest is collected here and compared with `stored`, to
-        // check that etcd's history continues the stored deltas.
+        // The watch first replays the last stored revision. `joint` collects that revision's digest from etcd, and
+        // `end.joint` is its digest in the last delta. They match if etcd's history continues the stored deltas.
         let joint = RevisionDigest::at(end.revision);
         let snapshots = &context.config.snapshots;
         Ok(Self {

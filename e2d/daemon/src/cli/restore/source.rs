@@ -148,7 +148,7 @@ impl Selector {
         };
         let usable_ids = snapshot_ids(&backups);
         let written_ids = snapshot_ids(written);
-        // Include unusable snapshots only so that they are reported as skipped.
+        // `newest` does not choose an unusable snapshot. Pass those too, so that it reports skipping them.
         let listed = self.newest(catalog, |listed| {
             written_ids.contains(&listed.archive.id)
                 || (!usable_ids.contains(&listed.archive.id) && is_dated_up_to_at(listed))

@@ -73,7 +73,7 @@ pub(super) async fn verify(
             let target = drill_target(catalog, item, reaches).await?.max(database.revision);
             let report = drill::restore(catalog, snapshot, target, site).await?;
 
-            // A recorded failure would rule the snapshot out, although it is the best one left before a gap.
+            // Don't record a failure that is due to the gap: restores would then skip this intact snapshot.
             let is_beyond_gap = target > reaches.max(database.revision);
             if let Some(identity) = identity
                 && recorded

@@ -49,6 +49,7 @@ impl Executor {
         // Authentication may have been enabled since the last poll of etcd, and deltas do not record that.
         auth_recorder::flush(&self.context, world).await;
 
+        // There is no stream if deltas are off or suspended, or if the epoch has ended or has no verified snapshot.
         let Some(recording) = deltas::stream_to_flush(world) else { return FinalDelta::Done };
         let Some(store) = self.context.store.clone() else { return FinalDelta::Done };
         let flush = Flush {

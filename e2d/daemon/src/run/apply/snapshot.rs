@@ -71,6 +71,7 @@ impl Executor {
                 "previous snapshot failed verification; taking a new one"
             ),
             // Verification did not finish, usually for lack of disk space, which would affect a new snapshot too.
+            // So take a new one only after a full snapshot interval, and fail until then.
             Some((taken_at, Err(error))) if has_elapsed(taken_at, world.policy.archive_interval) => {
                 tracing::info!(%error, "previous snapshot failed verification; taking a new one");
             }

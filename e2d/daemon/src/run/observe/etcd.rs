@@ -221,7 +221,7 @@ fn to_poll(observation: &Observation) -> EtcdPoll {
         // A new learner responds only on its metrics endpoint until it has published its name to the cluster.
         unpublished: status.is_none() && !is_auth_rejected && learner_status_from_metrics.is_some(),
         status: status.or(learner_status_from_metrics),
-        // A learner accepts no password, so its status comes from its metrics until it is promoted.
+        // Whether etcd's authentication locks e2d out. A learner accepts no password, so its rejection does not count.
         locked: is_auth_rejected && learner_status_from_metrics.is_none(),
         corrupt,
         nospace,

@@ -320,7 +320,7 @@ async fn list(
 
     // Without a lineage object, there is no revision to compare with the replica's.
     poller.compares_replica = false;
-    // Only a replica has a copy of the lineage object.
+    // A replica keeps the lineage object under another name, which `read_copy` reads.
     listing.is_replica = lineage::read_copy(store).await?.is_some();
 
     // Backups in the replica rule out an empty bootstrap (S2). With `--restore-from`, it is ruled out anyway.
