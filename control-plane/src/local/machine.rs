@@ -92,6 +92,7 @@ impl Machine {
 
         if running.units.is_empty() {
             self.boot(&Step::DISK).await?;
+            // `../../logs` is in the state directory, so it outlives this controller's disk.
             for dir in ["var/log/kubernetes", "var/lib/etcd", "../../logs"] {
                 fs_err::create_dir_all(self.controller.root.join(dir))?;
             }

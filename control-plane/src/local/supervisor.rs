@@ -130,7 +130,7 @@ async fn watch(
         requests.send_if_modified(|current| std::mem::replace(current, desired) != desired);
 
         let reports: Vec<Report> = statuses.iter().map(|status| status.borrow().clone()).collect();
-        // A controller that is still booting has no components yet, but is about to start them.
+        // A booting controller also has no components, so `is_stopped` counts only once all have applied the request.
         let is_applied = reports.iter().all(|report| report.applied == desired);
         let status = ClusterStatus { controllers: reports.into_iter().map(|report| report.status).collect() };
         let is_stopped = status.controllers.iter().all(|controller| controller.programs.is_empty());

@@ -171,6 +171,7 @@ pub(crate) async fn observe(name: &str) -> Result<UnitState, UnitError> {
         let process_age = now.saturating_sub(forked_at);
         let process = Process::read(number("MainPID"), process_age);
 
+        // An `Err` counts as no process: a stopped unit has PID 0, which is not in `/proc`.
         let is_before_exec = matches!(process, Ok(None));
         if !is_before_exec || started.elapsed() > EXEC_TIMEOUT {
             return Ok(UnitState {

@@ -144,6 +144,7 @@ impl SelectionCriteria {
 /// The result also says why each newer snapshot was skipped, or why every snapshot was if none is chosen.
 #[must_use]
 pub fn choose<'a>(contents: &'a Contents, criteria: &SelectionCriteria) -> Choice<'a> {
+    // Sort newest first. A `Rank` is (epoch, revision, name).
     let mut ranked: Vec<(Rank, &ListedSnapshot)> =
         contents.archives.iter().map(|listed| (listed.rank(), listed)).collect();
     // Snapshots of the same etcd revision can differ in their users and roles, so the Raft index breaks ties.

@@ -116,7 +116,7 @@ async fn find_from(
     let unused_keys = data_keys.into_iter().filter(|(stream, _)| is_unused(stream));
     to_delete.keys = unused_keys.map(|(_, location)| location.object()).collect();
 
-    // `keys` holds object keys, so it takes the expired packs too.
+    // `to_delete.keys` lists object names, so it holds the expired packs as well as the data keys.
     let packs = list_packs(store, None).await?.into_iter().map(|(pack, _)| pack);
     let expired_packs = packs.filter(|pack| lineage_streams.contains(&pack.range.stream) && is_expired(&pack.range));
     to_delete.keys.extend(expired_packs.map(|pack| pack.key()));

@@ -75,7 +75,7 @@ impl Survey {
         observed.replica = Box::pin(replica::observe(request, &desired.features)).await?;
 
         // With `--restore-from`, the secrets are copied from the source cluster. An interrupted copy is repeated,
-        // unless this cluster already has backups of its own.
+        // unless this cluster already has backups of its own. The service pool's key is copied last.
         let lacks_secrets = !observed.missing_secrets.is_empty() || (!observed.has_pool_key && deployed.is_none());
         observed.imports_secrets = match &request.origin {
             Some(origin) if !observed.has_backups => !origin.is_recorded || lacks_secrets,

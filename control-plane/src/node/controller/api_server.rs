@@ -114,9 +114,11 @@ impl Controller {
             .set("tls-cipher-suites", CIPHER_SUITES.join(","))
             .set("tls-min-version", "VersionTLS12");
 
+        // `set` appends, so the flag is repeated for each issuer.
         let issuers = self.service_account_issuers();
         let mut flags = issuers.iter().fold(flags, |flags, issuer| flags.set("service-account-issuer", issuer));
-        // The audiences default to all issuers. Custom ones must add to those, or existing tokens would be refused.
+
+        // Custom audiences are appended to this flag later. Start with its default, so that existing tokens stay valid.
         let has_custom_audiences =
             flags::entries(&self.cluster.components.api_server.flags).any(|(name, _)| name == "api-audiences");
         if has_custom_audiences {

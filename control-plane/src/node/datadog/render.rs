@@ -102,8 +102,9 @@ fn settings(spec: &Spec, credentials: &Credentials) -> Value {
         "kubelet_tls_verify": true,
         // Without the cluster agent, every node would list all Endpoints each minute.
         "kubernetes_collect_metadata_tags": credentials.cluster_agent.is_some(),
-        // Otherwise an annotation can send any of the agent's files as a bearer token. An empty list allows all paths.
+        // Otherwise a Pod annotation could make a check send any of the agent's files as a bearer token.
         "integration_ignore_untrusted_file_params": true,
+        // An empty list would allow all paths, so name a harmless one.
         "integration_file_paths_allowlist": ["/etc/ssl/certs"],
         "orchestrator_explorer": {"enabled": false},
         "remote_configuration": {"enabled": false},

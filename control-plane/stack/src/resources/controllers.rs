@@ -63,7 +63,7 @@ pub(super) fn add_group(
     // W3010 warns about literal zones, but the zone must be the ENI's.
     stack.template.set(&group, "Metadata", json!({"cfn-lint": {"config": {"ignore_checks": ["W3010"]}}}));
 
-    // While the stack is deleted, a draining controller must still reach its peers and S3.
+    // While the stack is deleted, a draining controller must still reach its peers, and S3 through its Elastic IP.
     let dependencies: Vec<_> = interface.association.iter().chain([peer_rule]).collect();
     stack.template.set(&group, "DependsOn", json!(dependencies));
 

@@ -34,7 +34,7 @@ pub(super) fn add(stack: &mut Builder<'_>, id: &str, machine: Machine<'_>) -> Re
         "MetadataOptions": {
             "HttpEndpoint": "enabled",
             "HttpTokens": "required",
-            // Keeps Pods from the instance role, which can read the CA keys on a controller, and act as any worker.
+            // Keeps Pods from the instance role. A controller's can read the CA keys; a worker's can act as any worker.
             "HttpPutResponseHopLimit": 1,
             "InstanceMetadataTags": metadata_tags,
         },

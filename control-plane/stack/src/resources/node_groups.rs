@@ -99,6 +99,7 @@ pub(super) fn add(stack: &mut Builder<'_>, group: &NodeGroup, shared: &Shared) -
         stack.template.set(&resource, "Metadata", json!({"MinSize": sizes[0], "MaxSize": sizes[1]}));
     }
 
+    // `FeatureOutputs::parse` splits this at the spaces.
     stack.template.output(&id, json!({"Fn::Join": [" ", [group.name, resource.reference(), version]]}));
     Ok(())
 }

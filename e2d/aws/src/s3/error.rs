@@ -93,6 +93,7 @@ where
         // A conditional write found that the object has been created, changed or deleted.
         (412, _) | (404, "NoSuchKey") => StoreError::Conflict { object },
         (401 | 403, _) | (400, "ExpiredToken" | "InvalidToken") => StoreError::Denied { object, source },
+        // Must precede the next arm, which treats every 5xx status as transient.
         (507, _) | (_, "QuotaExceeded" | "XMinioStorageFull") => StoreError::Full { object, source },
         // 409 means a concurrent write, and only a read can show which one won. `CompleteMultipartUpload` can report an
         // error in the body of a 200 response.

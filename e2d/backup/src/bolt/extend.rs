@@ -82,6 +82,7 @@ impl<F: Read + Write + Seek> Extension<F> {
             match page.kind {
                 Kind::Branch => {
                     let children = self.children(&page)?;
+                    // Never empty: reading a branch page without children fails.
                     page_id = children.last().map_or(0, |(_, child)| *child);
                     tail.spine.push(children);
                 }

@@ -46,7 +46,7 @@ pub async fn compare(
     let mut pending = list_usable(&**store, keys, stream, after).await.map_err(DeltaError::List)?;
     let last_delta = pending.keys().map(|name| name.last).max().unwrap_or(after);
 
-    // Only deltas that overlap the database's uncompacted revisions can be compared.
+    // Keep the deltas whose revisions, (follows, last], overlap the database's uncompacted ones, (after, last].
     pending.retain(|name, _| name.last > history.after && name.follows < history.last);
 
     let read_bytes = AtomicU64::new(0);

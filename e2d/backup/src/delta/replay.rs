@@ -115,7 +115,7 @@ pub async fn replay_into(
             Chain::find(candidates.keys().copied().collect(), replay.head.revision(), wanted);
         let has_gap = reaches < wanted;
         if has_gap && !is_fully_listed {
-            // A delta that closes the gap may end far beyond `wanted`.
+            // Deltas are listed by their last revision, so one that closes the gap may be on a later page.
             candidates = list_usable(&**store, keys, stream, from).await.map_err(DeltaError::List)?;
             candidates.retain(|name, _| {
                 let mut errors = earlier_errors.iter().chain(&last_error);

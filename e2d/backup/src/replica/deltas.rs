@@ -254,7 +254,7 @@ impl DeltaCopier {
             writer
         };
 
-        // Keep the source's timestamp. The writer rounds up to the next second, which the source's has already done.
+        // `pack` adds a second to the timestamp. Subtract one, so that the copy has the same timestamp as the source.
         let encoded = writer.pack(delta, newest_delta.timestamp() - SignedDuration::from_secs(1)).await?;
         let name = writer.put(&encoded).await?;
         writer.read_back(&encoded).await?;

@@ -81,8 +81,8 @@ impl Plan {
             expired_snapshots(&kept, &lineage, now.as_second(), &route.keep).into_iter().collect();
         kept.retain(|entry| !expired.contains(&entry.id));
 
-        // Returns the replica's damaged copy of a snapshot, unless it is worth copying again. A partial copy is. A whole
-        // copy that failed verification probably has a corrupt source, so only the latest snapshot gets another try.
+        // Returns the replica's damaged copy of a snapshot if it will not be retried. Partial copies are retried.
+        // A complete but corrupt copy suggests a corrupt source, so it is retried only for the latest snapshot.
         let unrepairable_copy = |snapshot: &ListedSnapshot| {
             let copy = replica.damaged.iter().find(|copy| copy.name == snapshot.archive.name())?;
             let is_worth_retrying = copy.is_incomplete() || Some(snapshot) == source_latest;

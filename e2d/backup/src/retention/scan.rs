@@ -38,7 +38,7 @@ impl Cursor {
             for name in page.entries.iter().filter_map(|entry| DeltaName::parse(&entry.key)) {
                 if is_expired(&name) {
                     expired.push(name);
-                    // The cursor must not pass a kept delta, which a later scan has to see again.
+                    // Advance only while no delta has been kept, because a later scan must see that one again.
                     if self.is_empty {
                         self.after = Some(name.key());
                     }

@@ -258,8 +258,8 @@ fn unpack(
         return Err(FetchError::NoSpace { path: dir.to_owned(), needed_bytes, available_bytes });
     }
 
-    // A small copy for verification is deleted before it reaches the disk. The kernel would write a large one in bursts
-    // that delay etcd's fsyncs, so the writer tracks the `unflushed` byte range and flushes it in small steps.
+    // With `Some`, the writer flushes in small steps, because the kernel's bursts would delay etcd's fsyncs.
+    // A verification copy that fits in the page cache needs no flushing: it is deleted before it reaches the disk.
     let stays_in_cache = protects_etcd && page_cache::can_hold(manifest.plain.size_bytes);
     let unflushed = if stays_in_cache { None } else { Some(0..0) };
     let file = ReserveWriter { file: temp_file.file(), reserved_bytes, unflushed };

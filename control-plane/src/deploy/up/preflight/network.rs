@@ -104,7 +104,7 @@ fn demands(world: &World) -> BTreeMap<&str, Demand> {
         demand.usual += usual.max(min);
     };
 
-    // Fleets with the same subnets are added up first, or each group of one worker would count in every zone.
+    // Fleets with the same subnets are summed before rounding up, or each one-worker group would count in every zone.
     let mut totals: Vec<(&[Subnet], u32, u32)> = Vec::new();
     for fleet in world.fleets() {
         let pod_addresses = fleet.added * world.size(fleet).map_or(0, |size| size.addresses_per_interface);
