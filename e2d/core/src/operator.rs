@@ -435,8 +435,8 @@ fn restore_source(
     let info = view.archives.iter().find(|listed| listed.lineage == stored.lineage && listed.id == snapshot);
     let info = info.ok_or(RequestRefusedError::NoArchive(snapshot))?;
 
-    // Without this check, the cluster would stop for a restore that cannot run. The caller handles the other auth veto,
-    // which an operator can override.
+    // Without this check, the cluster would stop for a restore that cannot run. `AuthVeto::Rollback` is left to the
+    // caller, because an operator can override it.
     if let Some(veto @ AuthVeto::NoCredentials) = view.auth.veto(snapshot, info.epoch) {
         return Err(RequestRefusedError::Unsafe(Reason::SnapshotAuth(snapshot, veto)));
     }

@@ -278,6 +278,7 @@ impl Action {
                 // Without a backup store, saving a bootstrap vote or committing to be an initial member is what
                 // bootstraps the cluster, so a hold blocks both.
                 Phase::Empty => !state.vows.is_empty(),
+                // The write that commits is the one before any start of etcd.
                 Phase::Founding => state.start == 0 && !state.ran,
                 Phase::Joining | Phase::Member | Phase::Sealed => false,
             },

@@ -192,6 +192,8 @@ pub fn prove_declared_lost(
     if alive_in_raft && let Some(other) = members.iter().find(is_other_absent) {
         return Err(Reason::AnotherUnhealthy(other.id));
     }
+
+    // The closure selects the members that remain.
     may_change(world, members, target.id, |member| member.id != target.id)?;
 
     let raft_status = match world.etcd.heard.get(&target.id) {

@@ -106,7 +106,8 @@ fn start(world: &World, stored: &Lineage, requested: Requested) -> Result<Target
         check_voter(voter, version)?;
     }
 
-    // The rollout starts from the latest release that it replaces, preferring one of another minor version.
+    // `from` is the release that an abort returns to. If the voters run several, take the latest, preferring one whose
+    // minor version differs from the target's.
     let (done, pending): (Vec<_>, Vec<_>) = voters.iter().partition(|voter| voter.server.release == version);
     let old_releases = pending.iter().map(|voter| voter.server.release);
     let Some(from) = old_releases.max_by_key(|release| (release.minor != version.minor, *release)) else {

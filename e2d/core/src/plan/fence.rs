@@ -34,7 +34,8 @@ pub fn consider(world: &World) -> Verdict {
     let is_superseded = lineage.epoch > membership.epoch;
     let claims_conflict = lineage.epoch == membership.epoch && lineage.claim.nonce != membership.claim;
     if !is_superseded && !claims_conflict {
-        // The epoch is current, but can never regain quorum once most of its voters have left.
+        // Without a backup store, bootstrap votes can diverge. If most voters ended up in another cluster, this one can
+        // never reach quorum.
         if safety::has_majority_left(world, lineage) {
             return retire(world, "a majority of the members has bootstrapped another cluster".to_owned());
         }
@@ -45,8 +46,8 @@ pub fn consider(world: &World) -> Verdict {
         return Verdict::Act(Action::Stop { why: StopReason::Fenced { ours: membership.epoch, known: lineage.epoch } });
     }
 
-    // An initial member that never served either joins the new claim (`start_epoch`), or replaces that claim if it
-    // stalls (`claim`).
+    // An initial member that never served clients is left to later decisions: `start_epoch` joins the new claim, and
+    // `claim` replaces it if it stalls.
     let is_in_new_claim = world.node().is_some_and(|me| lineage.initial_member(me).is_some());
     let never_served = world.state.phase == Phase::Founding && !world.state.opened;
     let may_rejoin_claim = never_served && lineage.state == LineageState::Forming && (is_in_new_claim || is_superseded);

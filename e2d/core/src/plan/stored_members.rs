@@ -17,8 +17,8 @@ use std::time::Duration;
 /// How long a write may take to become visible to all readers.
 const VISIBILITY_DELAY: Duration = Duration::from_secs(15);
 
-/// Rewrites the lineage object on the leader if etcd's member list has changed, or the owner mark is from an older
-/// gossip key.
+/// Rewrites the lineage object on the leader if etcd's member list has changed, or the gossip key was rotated. The
+/// object's *owner mark*, which identifies the cluster that owns the store, is derived from that key.
 ///
 /// A later restore must prove the listed members lost, so the list has to stay current. An object that was deleted or
 /// rolled back in the backup store is rewritten from this node's saved copy.

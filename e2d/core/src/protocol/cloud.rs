@@ -36,8 +36,8 @@ impl World {
     /// Each queried instance either counts as terminated, or is entered in `cloud.unproved` with the reason why it does
     /// not. A failed or untrusted query records its error and leaves `cloud.unproved` empty.
     pub fn observe_instances(&mut self, result: Result<Listing, String>) {
-        // The previous results say since when an instance has been unlisted. A long gap or a failure restarts that
-        // timer.
+        // An instance that EC2 omits for long enough may count as terminated. `previous` has the start of each absence.
+        // A failed query, or a long gap between queries, restarts those timers.
         let mut previous = std::mem::take(&mut self.cloud.unproved);
         if self.now.since(self.cloud.listed_at) > MAX_QUERY_GAP {
             previous.clear();

@@ -113,6 +113,7 @@ pub fn delay(world: &World) -> Option<Delay> {
         return None;
     }
 
+    // This may be a newly adopted cluster, which has no stored member list until it has quorum.
     if world.lineage().is_none() && !world.serves() {
         return delay_during_adoption(world, elapsed);
     }
@@ -122,8 +123,8 @@ pub fn delay(world: &World) -> Option<Delay> {
     // Only voters delay. That includes one whose etcd is starting, restarting or cut off, as quorum can depend on it.
     let is_live = world.lineage().is_some_and(|lineage| lineage.state == LineageState::Live);
     let has_member = matches!(world.state.phase, Phase::Founding | Phase::Joining | Phase::Member);
-    let is_needed = is_needed_for_quorum(world);
-    let may_serve_later = is_live && has_member && (is_needed || world.node().is_some_and(is_voter));
+    let can_restore_quorum = is_needed_for_quorum(world);
+    let may_serve_later = is_live && has_member && (can_restore_quorum || world.node().is_some_and(is_voter));
     if !is_serving_voter(world) && !may_serve_later {
         return None;
     }
@@ -145,13 +146,13 @@ pub fn delay(world: &World) -> Option<Delay> {
     let has_reason_to_wait = if world.serves() {
         has_spare_node || (has_staying_voter && replacement_may_boot)
     } else {
-        is_needed && replacement_may_boot
+        can_restore_quorum && replacement_may_boot
     };
     if !has_reason_to_wait || health::expected_voters(world) == 1 {
         return None;
     }
 
-    // A voter that has just reconnected may not have exchanged its current state with this node yet.
+    // Give gossip time to spread the termination notices, also to and from a voter that has just reconnected.
     let has_just_changed =
         world.live_peers().any(|(node, peer)| is_voter(node) && world.now.since(peer.steady_since) < ANNOUNCE_DELAY);
     if elapsed < ANNOUNCE_DELAY || has_just_changed {

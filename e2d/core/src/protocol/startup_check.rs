@@ -150,8 +150,10 @@ pub enum StartupOutcome {
 pub fn evaluate(world: &World, membership: &Membership, term: u64, index: u64, check: &StartupCheck) -> StartupOutcome {
     let answers = || check.answers.iter().filter(|(_, peer_reply)| peer_reply.start == check.start);
 
-    // Conclusive outcomes are checked first, so that losing a reply cannot trigger a destructive one. A current
-    // invitation overrides a reported removal, because it is newer than a member list without this member.
+    // The two outcomes that discard data need a recent (`fresh`) reply. They are checked first, so that losing a reply
+    // cannot turn a wait into one of them.
+    //
+    // A current invitation overrides a reported removal, because it is newer than a member list without this member.
     let is_invited =
         membership::received_invitation(world).is_some_and(|invitation| invitation.member == membership.member);
     if !is_invited && let Some((responder, _)) = check.fresh(world).find(|(_, peer_reply)| peer_reply.removed) {

@@ -127,6 +127,7 @@ pub(super) async fn follow(
         let detail = render::waits(&status).first().map(String::as_str).or(action).map(|line| format!("; {line}"));
         let message = format!("epoch {epoch} is {state}{}", detail.unwrap_or_default());
 
+        // The key identifies the step, so that a countdown in `message` is not reported as a new one.
         let step_key = format!("{epoch} {state} {step:?}");
         let has_time_left = progress.wait_to_poll(&step_key, &message, timeout).await;
         if !has_time_left {

@@ -86,6 +86,7 @@ fn describe_state(f: &mut fmt::Formatter<'_>, state: &State) -> fmt::Result {
             return write!(f, "vote to bootstrap with nodes {}, round {}", list(&vote.founders), vote.round);
         }
         (Phase::Empty, None) => "empty",
+        // An initial member saves its state to commit to the epoch, and again before it starts etcd.
         (Phase::Founding, _) if !state.ran && state.start == 0 => {
             let epoch = state.place.map_or(Epoch(0), |membership| membership.epoch);
             return write!(f, "commit to being an initial member of epoch {epoch}");

@@ -37,10 +37,11 @@ pub(crate) fn is_snapshot_due(world: &World) -> bool {
         return false;
     }
 
-    // Unverified snapshots do not count; the action verifies them first.
+    // Unverified snapshots do not count; `Action::Archive` verifies them first.
     let newest_verified = view.verified_snapshots(&membership).map(|snapshot| snapshot.revision).max();
-    // This process's last snapshot counts while the store lists it or cannot list it yet, unless it failed
-    // verification.
+
+    // `archived` is the revision and time of this process's last snapshot. It counts if a verified snapshot is at least
+    // as new, or if the store was polled too early to show it.
     let last_own = world
         .archived
         .as_ref()

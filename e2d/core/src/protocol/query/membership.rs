@@ -41,6 +41,7 @@ pub fn known_voters(world: &World, membership: &Membership) -> KnownVoters {
         return invited_voters(world, invitation);
     }
 
+    // `listed` is the version that the lineage object had when etcd's list was saved.
     let saved = world.recall.members.as_slice();
     let members = match lineage {
         Some(lineage) if saved.is_empty() || lineage.version() > world.recall.listed => lineage.members.as_slice(),

@@ -133,6 +133,7 @@ fn voter(world: &World, member: &Member) -> Result<Voter, &'static str> {
     }
 
     match state.versions.as_ref().and_then(|versions| versions.server) {
+        // `cluster` is etcd's cluster version.
         Some(server) if server.cluster.is_some() => Ok(Voter { node, server, state }),
         _ => Err("has not reported its etcd version"),
     }

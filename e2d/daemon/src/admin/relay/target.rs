@@ -50,8 +50,8 @@ impl Target {
             Self::Node(name) => name,
             Self::Leader if status.role == "leader" => return Ok(None),
             Self::Leader if is_leader_named => &status.leader,
-            // Spares have no member names, nor has any node right after a membership change. If gossip shows no leader
-            // either, the local handler explains why.
+            // A spare does not know the members' names, nor does any node right after a membership change, so find the
+            // leader by gossip. If there is none, the local handler explains why.
             Self::Leader => {
                 return Ok(status.peers.iter().filter(|peer| peer.alive && peer.leads).max_by_key(|peer| peer.term));
             }

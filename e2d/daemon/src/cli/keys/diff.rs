@@ -34,6 +34,8 @@ impl DiffArgs {
     pub(super) async fn run(&self, args: &KeysArgs, history: &mut History) -> Result<(), Failure> {
         let is_prefix = true;
         let range = args.range(&self.prefix, is_prefix)?;
+
+        // `self.revision` is the --revision flag. It can replace `from`, and makes bare numbers mean revisions.
         let from = self.revision.resolve(history, self.revision.or(self.from)?).await?;
         let to = self.revision.resolve(history, self.to).await?;
         // Fail before the first download if the backups do not cover `to`.

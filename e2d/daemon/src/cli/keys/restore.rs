@@ -118,6 +118,7 @@ impl RestoreArgs {
 
         let mut rows = Rows::new(args.output, "keys", "ACTION         KEY");
         let mut counts = BTreeMap::new();
+        // An empty batch ends the loop.
         while let batch @ [_, ..] = &mut apply::next_batch(&mut plan.steps)?[..] {
             if self.yes {
                 apply::apply(&live, &mut past, batch).await?;
@@ -178,7 +179,7 @@ impl RestoreArgs {
         {
             let put = past.take(&key)?;
             let current = scan.take(live, &key).await?;
-            // Volatile keys are never restored.
+            // e2d's own keys are never restored.
             if key.starts_with(VOLATILE_PREFIX.as_bytes()) {
                 continue;
             }

@@ -111,6 +111,8 @@ impl UsageArgs {
                 push_result = parts.push(Usage { writes: 1, written_bytes: size(&change), ..zero_usage(&change) });
             }
         };
+
+        // Read all keys, so that `start` is the log's first event even if that is outside `range`.
         history.log(after, &KeyRange::ALL, Detail::Overview, count_write).await?;
         push_result?;
 

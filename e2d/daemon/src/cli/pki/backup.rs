@@ -77,7 +77,7 @@ impl SecretsArgs {
 
             let mut table = Table::new(&["FILE", "RESULT"]);
             for (name, text) in &secrets {
-                // A file with an unknown name is private.
+                // A file is private unless `names` lists it as public.
                 let is_private = names().all(|(known, is_private)| known != *name || is_private);
                 let written = self.secret_store().create(name, text.as_bytes(), is_private).await;
                 let written = written.map_err(failure(RunCode::LocalWriteFailed))?;

@@ -48,7 +48,7 @@ pub(super) async fn restore(args: &RestoreArgs, site: &Site, catalog: &Catalog) 
     let reply = cluster_request::submit(&socket, request).await?;
     let is_recorded = reply.ordered;
 
-    // The nodes refuse such a snapshot until --allow-auth-rollback is recorded in the backup store.
+    // The nodes refuse to turn etcd authentication off until --allow-auth-rollback is recorded in the backup store.
     if turns_auth_off && is_recorded {
         auth::allow(catalog, &source.listed.archive).await?;
     }

@@ -54,7 +54,8 @@ pub(super) async fn apply(live: &Live, past: &mut State, batch: &mut [Step]) -> 
                 pending.push(remaining);
             }
             Err(status) if status.code() != tonic::Code::Aborted => return Err(failure(status)),
-            // A lease has just expired, or the transaction exceeds this etcd's limits. Bisect to isolate the cause.
+            // Only `Aborted` is left: a lease has just expired, or the transaction exceeds this etcd's limits. Bisect
+            // to isolate the cause.
             Err(_) if steps.len() > 1 => {
                 let second_half = steps.split_off(steps.len() / 2);
                 pending.extend([second_half, steps]);
