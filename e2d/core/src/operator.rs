@@ -121,13 +121,15 @@ fn require_leader(world: &World) -> Result<&[Member], RequestRefusedError> {
 
     match world.members() {
         Some(members) if world.leads() => Ok(members),
-        _ => {
-            // A leader whose observations are stale, as just after a membership change, must not refer to itself.
-            let own = world.state.place.map(|membership| membership.member);
-            let leader = leader(world).filter(|(member, _)| Some(*member) != own);
-            Err(RequestRefusedError::NotLeading { leader })
-        }
+        _ => Err(not_leading(world)),
     }
+}
+
+/// A leader whose observations are stale, as just after a membership change, must not refer the operator to itself.
+fn not_leading(world: &World) -> RequestRefusedError {
+    let own = world.state.place.map(|membership| membership.member);
+    let leader = leader(world).filter(|(member, _)| Some(*member) != own);
+    RequestRefusedError::NotLeading { leader }
 }
 
 /// Returns the leader's ID and name according to the local etcd.
@@ -469,7 +471,7 @@ pub fn choose_transfer_target(world: &World) -> Result<MemberId, RequestRefusedE
     // Unlike `require_leader`, this accepts a gated leader, which also transfers leadership when it stops.
     let members = match world.members() {
         Some(members) if world.leads() => members,
-        _ => return Err(RequestRefusedError::NotLeading { leader: leader(world) }),
+        _ => return Err(not_leading(world)),
     };
 
     let me = world.state.place.map(|membership| membership.member);

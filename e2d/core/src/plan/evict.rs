@@ -33,7 +33,7 @@ pub fn consider(world: &World) -> Verdict {
             continue;
         }
 
-        // A member that is down with a full disk is removed only if a spare node can take its place.
+        // A full disk is a reason for removal only if a spare node can take the member's place.
         if let Some(evidence) = safety::prove_disk_full(world, members, member)
             && !roster::spares(world, members).is_empty()
         {
