@@ -236,8 +236,8 @@ fn with_environment<'a>(workspace: &Workspace, command: &'a mut Command) -> &'a 
         command.env(PROPERTY_SEED, "1");
     }
     command
-        // Long tests mostly wait for servers; the extra slots are for CPU-bound ones.
-        .env("NEXTEST_TEST_THREADS", (2 * processors + 2).to_string())
+        // Long tests mostly wait for servers; the extra slot is for CPU-bound ones.
+        .env("NEXTEST_TEST_THREADS", (2 * processors + 1).to_string())
         .env("E2D_TEST_PARTS", workspace.parts())
         .env("E2D_TEST_BIN", e2d_under_test(workspace))
 }
