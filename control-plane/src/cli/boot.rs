@@ -31,7 +31,8 @@ use std::net::IpAddr;
     after_help = "Boot is idempotent: rerun it after an interruption or a configuration change. Restarts of etcd \
     and the control plane components roll through the controllers one at a time.\n\n\
     Examples:\n  control-plane boot --secrets ./secrets --controllers 10.0.0.1,10.0.0.2,10.0.0.3 --dry-run\n  \
-    control-plane boot --secrets ./secrets --controllers 10.0.0.1 --machine machine.yaml --root image"
+    control-plane boot --secrets ./secrets --controllers 10.0.0.1 --file clusters.yaml \\\n    \
+    --machine machine.yaml --root image"
 )]
 pub struct BootArgs {
     /// Path to the cluster file

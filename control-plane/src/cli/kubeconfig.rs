@@ -25,7 +25,8 @@ use std::net::Ipv4Addr;
     identity that is mapped in the cluster.\n\n\
     Examples:\n  control-plane kubeconfig --kubeconfig admin.yaml\n  \
     control-plane kubeconfig --secrets ./secrets --kubeconfig admin.yaml\n  \
-    control-plane kubeconfig --aws --role arn:aws:iam::123456789012:role/ops --kubeconfig shared.yaml"
+    control-plane kubeconfig --secrets ./secrets --aws --role arn:aws:iam::123456789012:role/admins \\\n    \
+    --kubeconfig shared.yaml"
 )]
 pub struct KubeconfigArgs {
     /// Secret store: a directory (such as /etc/kubernetes on a controller), `ssm:/PATH`, or `ssm:` for that of the deployed cluster

@@ -6,7 +6,7 @@ use control_plane::cli::{self, Cli};
 use serde_json::Value;
 
 fn examples(command: &Command) -> Vec<String> {
-    let help = command.get_after_help().map(ToString::to_string).unwrap_or_default();
+    let help = command.get_after_help().map(ToString::to_string).unwrap_or_default().replace("\\\n", "");
     let own = help.lines().filter(|line| line.starts_with("  ") && line.contains("control-plane "));
     own.map(|line| line.trim().to_owned()).chain(command.get_subcommands().flat_map(examples)).collect()
 }
