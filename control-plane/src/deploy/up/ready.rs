@@ -55,7 +55,7 @@ pub(crate) async fn wait_for_api(deployed: &Deployed, admin: &Admin, timeout: Du
     let mut poll = Poll::new(Code::ControllerBooting, timeout).at_least(Duration::from_secs(1));
     let controllers = &deployed.outputs.controllers;
     let api_access_cidrs = &deployed.target.cluster.api_access_cidrs;
-    // Becomes `None` for good at the first contact with any controller, even a refused connection.
+    // Stays `None` after the first contact with any controller, even a refused connection.
     let mut unreachable_since = Some(Instant::now());
 
     loop {
