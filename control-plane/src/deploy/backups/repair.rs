@@ -1,4 +1,5 @@
-//! Makes a restored cluster on AWS run Pods again: registers its machines, and reapplies the deployed add-ons.
+//! Makes a restored cluster on AWS run Pods again: registers its machines, moves its volumes, and reapplies the
+//! deployed add-ons.
 //!
 //! Every step starts from an observation, so a rerun does only what is left.
 
@@ -32,7 +33,8 @@ pub(super) async fn preview(target: &Target) -> Vec<String> {
         Ok(None) => "leave the add-ons as restored: no `control-plane up` has recorded them yet".into(),
         Err(error) => format!("leave the add-ons as restored: {error:#}"),
     };
-    vec![machines.into(), addons]
+    let volumes = "move EBS volumes to the Nodes of their restored Pods, once they are unmounted";
+    vec![machines.into(), volumes.into(), addons]
 }
 
 pub(super) struct Repair<'a> {
@@ -76,6 +78,11 @@ impl Repair<'_> {
             }
         }
 
+        match Box::pin(self.move_volumes()).await {
+            Ok(steps) => next.required.extend(steps),
+            Err(error) => next.required.push(format!("Fix what keeps the EBS volumes from being checked: {error:#}")),
+        }
+
         match recorded {
             Ok(Some(applied)) => {
                 if let Err(error) = addon_record::reapply(deployed, admin, &applied).await {
@@ -93,9 +100,9 @@ impl Repair<'_> {
             progress::line(&warning);
         }
 
-        match Box::pin(self.leftovers()).await {
-            Ok(steps) => next.advice.extend(steps),
-            Err(error) => output::note(&format!("cannot check the restored Nodes and volumes: {error:#}")),
+        match Box::pin(self.clients.observe()).await {
+            Ok(world) => next.advice.extend(describe_stale_nodes(&world)),
+            Err(error) => output::note(&format!("cannot check the restored Nodes: {error:#}")),
         }
         Ok(next)
     }
@@ -157,32 +164,38 @@ impl Repair<'_> {
         Ok(waiting_for(&due))
     }
 
-    /// Describes the restored Nodes and volume attachments that still differ from EC2.
-    async fn leftovers(&self) -> Result<Vec<String>> {
+    async fn move_volumes(&self) -> Result<Vec<String>> {
         let world = Box::pin(self.clients.observe()).await?;
-        let machines = machines(&world);
-
-        let mut running = Vec::new();
-        let mut stale = Vec::new();
-        for node in world.nodes() {
-            let Some(instance) = node.instance.as_deref() else { continue };
-            if machines.iter().any(|machine| machine.id == instance) {
-                running.push((node.name.as_str(), instance));
-            } else {
-                stale.push(node.name.as_str());
-            }
+        if let Err(cause) = &world.nodes {
+            bail!("cannot list the Nodes: {cause}");
         }
 
-        let mut steps = Box::pin(volumes::misplaced(self.clients, &running)).await?;
-        if !stale.is_empty() {
-            steps.push(format!(
-                "These Nodes have no instance in the cluster's groups: {}. Those of terminated instances are deleted \
-                 automatically.",
-                stale.join(", ")
-            ));
-        }
-        Ok(steps)
+        let (running, _) = running_and_stale_nodes(&world);
+        Box::pin(volumes::correct(self.clients, self.lock, &running)).await
     }
+}
+
+/// The name and the instance ID of each Node.
+type Nodes<'a> = Vec<(&'a str, &'a str)>;
+
+fn running_and_stale_nodes(world: &World) -> (Nodes<'_>, Nodes<'_>) {
+    let machines = machines(world);
+    let nodes = world.nodes().filter_map(|node| Some((node.name.as_str(), node.instance.as_deref()?)));
+    nodes.partition(|(_, instance)| machines.iter().any(|machine| machine.id == *instance))
+}
+
+fn describe_stale_nodes(world: &World) -> Option<String> {
+    let (_, stale) = running_and_stale_nodes(world);
+    if stale.is_empty() {
+        return None;
+    }
+
+    let names: Vec<&str> = stale.iter().map(|(name, _)| *name).collect();
+    Some(format!(
+        "These Nodes have no instance in the cluster's groups: {}. Those of terminated instances are deleted \
+         automatically.",
+        names.join(", ")
+    ))
 }
 
 fn machines(world: &World) -> Vec<Machine> {

@@ -37,14 +37,20 @@ fn an_application_recovers_without_a_manual_step() -> Result<()> {
         Ok(())
     })?;
 
-    let snapshot: Value = serde_json::from_str(&account.succeed(&["snapshot", "--output", "json"])?.stdout)?;
-    let restore = ["restore", snapshot["id"].as_str().context("the snapshot has no ID")?, "--yes"];
+    let snapshot = take_snapshot(&account)?;
+    let restore = ["restore", snapshot.as_str(), "--yes"];
     steps.run("down and up", down_and_up)?;
     steps.run("restore without permission", |account| restore_prints_the_denied_reboots(account, &restore))?;
     steps.run("restore", |account| a_rerun_finishes_the_restore(account, &restore))?;
+    steps.run("restore after the volume moved", restore_moves_the_volume_back)?;
 
     ensure!(steps.failed.is_empty(), "failed steps: {:?}", steps.failed);
     account.finish()
+}
+
+fn take_snapshot(account: &Account) -> Result<String> {
+    let snapshot: Value = serde_json::from_str(&account.succeed(&["snapshot", "--output", "json"])?.stdout)?;
+    Ok(snapshot["id"].as_str().context("the snapshot has no ID")?.into())
 }
 
 fn check_recovery(account: &Account) -> Result<()> {
@@ -180,4 +186,35 @@ fn a_rerun_finishes_the_restore(account: &Account, restore: &[&str]) -> Result<(
     let another = account.fail(&["restore"])?;
     ensure!(another.code == Some(2), "the restore is not finished: {another}");
     account.succeed(&["doctor"]).map(drop)
+}
+
+/// Both workers predate the restore point, so neither reboots, and the second one still has the volume mounted.
+fn restore_moves_the_volume_back(account: &Account) -> Result<()> {
+    let (first_node, first) = database_worker(account)?;
+    let sizes = [("AutoScalingGroupName", first.group.as_str()), ("MaxSize", "2"), ("DesiredCapacity", "2")];
+    account.cloud.call("autoscaling:UpdateAutoScalingGroup", &sizes)?;
+
+    let second = poll("a second worker in the volume's zone", || {
+        let is_second = |one: &Instance| one.group == first.group && one.id != first.id;
+        account.workers()?.into_iter().find(is_second).context("the group has one worker")
+    })?;
+    wait_for_readiness(account, &first_node.replace(&first.id, &second.id), "True")?;
+    let snapshot = take_snapshot(account)?;
+
+    let wait_for_database_on = |worker: &Instance| {
+        poll(&format!("the StatefulSet to read its file on {}", worker.id), || {
+            ensure!(database_worker(account)?.1.id == worker.id, "it is on the other worker");
+            shop::read_file(account)
+        })
+    };
+    account.kubectl(&["cordon", &first_node])?;
+    account.kubectl(&["delete", "--namespace=shop", "pod/db-0"])?;
+    wait_for_database_on(&second)?;
+
+    let run = account.succeed(&["restore", &snapshot, "--yes"])?;
+    wait_for_database_on(&first).with_context(|| run.to_string())?;
+
+    let attached_to = get(account, "volumeattachments", ".items[*].spec.nodeName")?;
+    ensure!(format!("node/{attached_to}") == first_node, "the volume is attached to {attached_to}");
+    Ok(())
 }
