@@ -1,7 +1,8 @@
 #!/bin/bash
 # Usage: qemu.sh ROOT_FILE_SYSTEM JOURNAL_FILE
 # Runs an instance as a virtual machine. Start it in the instance's directory and network namespace.
-# Each ENI of the namespace is bridged to a tap, and hot-plugged if it is attached later. SIGTERM is the power button.
+# Each ENI of the namespace is bridged to a tap, and hot-plugged when it is attached or detached.
+# SIGTERM is the power button.
 set -euo pipefail
 root=$1 journal=$2
 # cloud-init recognizes EC2 by a UUID that starts with `ec2`.
@@ -12,25 +13,40 @@ for_slow_cpu=(
     systemd.setenv={AWS_METADATA_SERVICE_TIMEOUT=20,GODEBUG=asyncpreemptoff=1,GOGC=400}
 )
 
+# The interface indexes of the links that the guest has. A name is reused after a detach, but an index is not.
+declare -A plugged=()
+
 # Moves the MAC address of the link $1 to a new network card of the guest.
 plug() {
-    local link=$1 mac
+    local link=$1 index mac
+    IFS=: read -r index _ < <(ip -oneline link show "$link")
     read -r _ _ mac _ < <(ip -brief link show "$link")
 
     ip address flush dev "$link"
-    ip link add "br-$link" up type bridge
-    ip tuntap add "tap-$link" mode tap
-    ip link set "tap-$link" mtu 9001 master "br-$link" up
-    ip link set "$link" address "fe:${mac#*:}" master "br-$link" up
+    ip link add "br$index" up type bridge
+    ip tuntap add "tap$index" mode tap
+    ip link set "tap$index" mtu 9001 master "br$index" up
+    ip link set "$link" address "fe:${mac#*:}" master "br$index" up
 
-    echo "netdev_add tap,id=$link,ifname=tap-$link,script=no,downscript=no" >&3
-    echo "device_add virtio-net-pci,id=$link,netdev=$link,mac=$mac,romfile=" >&3
+    echo "netdev_add tap,id=eni$index,ifname=tap$index,script=no,downscript=no" >&3
+    echo "device_add virtio-net-pci,id=eni$index,netdev=eni$index,mac=$mac,romfile=" >&3
+    plugged[$index]=1
 }
 
 plug_new_links() {
     local link
     for link in $(ip -brief link show type veth nomaster | cut -d @ -f 1); do
         plug "$link"
+    done
+}
+
+unplug_detached_links() {
+    local index
+    for index in "${!plugged[@]}"; do
+        if [[ -z $(ip -brief link show type veth master "br$index") ]]; then
+            echo "device_del eni$index" >&3
+            unset "plugged[$index]"
+        fi
     done
 }
 
@@ -66,6 +82,7 @@ trap 'echo system_powerdown >&3' TERM
 plug_new_links
 echo cont >&3
 while kill -0 $qemu 2>/dev/null; do
+    unplug_detached_links
     plug_new_links
     sleep 1
 done
