@@ -183,8 +183,11 @@ impl Cgroups {
 impl Drop for Cgroups {
     fn drop(&mut self) {
         let dirs = || {
-            let all = Utf8Path::new("/sys/fs/cgroup").read_dir_utf8().into_iter().flatten().flatten();
-            all.map(|entry| entry.path().join(&self.0)).filter(|dir| dir.exists()).collect::<Vec<_>>()
+            // The root is the hierarchy of cgroup v2, or contains those of v1.
+            let root = Utf8Path::new("/sys/fs/cgroup");
+            let children = root.read_dir_utf8().into_iter().flatten().flatten().map(camino::Utf8DirEntry::into_path);
+            let hierarchies = children.chain([root.to_owned()]);
+            hierarchies.map(|hierarchy| hierarchy.join(&self.0)).filter(|dir| dir.exists()).collect::<Vec<_>>()
         };
         // A cgroup cannot be removed until its killed processes have exited.
         let _ = wait_for(BOOT_TIMEOUT, "the machine's cgroups to be removed", || {
@@ -214,7 +217,7 @@ pub fn only_child(pid: u32) -> Result<u32> {
 
 /// Completes the machine's setup: remounts the cgroups writable, adds a default route, and imports the busybox image.
 const PREPARE: &str = "set -e
-    for group in /sys/fs/cgroup/*/; do mount -o remount,rw,bind $group; done
+    [ -e /sys/fs/cgroup/cgroup.controllers ] || for group in /sys/fs/cgroup/*/; do mount -o remount,rw,bind $group; done
     ip route add default via 10.77.0.254 2>/dev/null || true
     ctr -n k8s.io images import /usr/share/busybox.tar";
 

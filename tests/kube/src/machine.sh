@@ -11,12 +11,15 @@ mkdir -p "$own/root/etc/sysctl.d"
 for file in 50-containers.conf 50-kubelet.conf; do
     ln -sf /dev/null "$own/root/etc/sysctl.d/$file"
 done
+# cgroup v1 has a hierarchy for each controller, and v2 a single one.
+hierarchies='/sys/fs/cgroup/*/'
+[ ! -e /sys/fs/cgroup/cgroup.controllers ] || hierarchies=/sys/fs/cgroup/
 # Kubelets that see each other's groups end each other's Pods.
-for all in /sys/fs/cgroup/*/; do
+for all in $hierarchies; do
     group=$all$(basename "$own")
     mkdir -p "$group"
     for file in cpuset.cpus cpuset.mems; do
-        [ ! -e "$group/$file" ] || cat "$all/$file" >"$group/$file"
+        [ ! -e "$all/$file" ] || cat "$all/$file" >"$group/$file"
     done
     echo 0 >"$group/cgroup.procs"
 done
