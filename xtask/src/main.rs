@@ -5,6 +5,7 @@
 
 mod api;
 mod bench;
+mod book;
 mod build;
 mod check;
 mod ci;
@@ -13,6 +14,7 @@ mod e2e;
 mod fix;
 mod fuzz;
 mod kernel;
+mod markdown;
 mod out;
 mod outdated;
 mod package;
@@ -76,6 +78,8 @@ enum Task {
     Check,
     /// Applies clippy fixes, formats, and regenerates the reference pages.
     Fix,
+    /// Builds the manual as a website in target/book, and checks its links.
+    Book(book::Options),
     /// Records the public Rust API of a release in tests/api.
     Api(api::Options),
     /// Lists the pinned downloads and add-on images that have a newer release; requires Go.
@@ -137,6 +141,7 @@ fn run(task: Task) -> Result<ExitCode> {
         Task::Test(options) => test::run(&workspace, &options),
         Task::Check => check::run(&workspace),
         Task::Fix => fix::run(&workspace),
+        Task::Book(options) => book::run(&workspace, &options),
         Task::Api(options) => api::run(&workspace, &options),
         Task::Outdated => outdated::run(&workspace),
         Task::Sim { arguments } => sim::run(&workspace, &arguments),

@@ -48,6 +48,9 @@ pub(crate) enum Part {
     Shellcheck,
     Ruff,
     Mypy,
+    Mdbook,
+    MdbookMermaid,
+    Lychee,
     #[value(name = "etcd-3.4")]
     Etcd34,
     #[value(name = "etcd-3.5")]
@@ -185,6 +188,9 @@ pub(crate) fn install(workspace: &Workspace, part: Part) -> Result<Installed> {
         Part::Shellcheck => packaged("shellcheck", "shellcheck", "--version", "cargo xtask check"),
         Part::Ruff => python::install(workspace, "ruff", "ruff", "cargo xtask check"),
         Part::Mypy => python::install(workspace, "mypy", "mypy", "cargo xtask check"),
+        Part::Mdbook => tools::install(workspace, &tools::MDBOOK),
+        Part::MdbookMermaid => tools::install(workspace, &tools::MDBOOK_MERMAID),
+        Part::Lychee => tools::install(workspace, &tools::LYCHEE),
         Part::Etcd34 => etcd::install_packaged(workspace, EtcdVersion::V3_4),
         Part::Etcd35 => etcd::install_built(workspace, EtcdVersion::V3_5),
         Part::Etcd36 => etcd::install_built(workspace, EtcdVersion::V3_6),

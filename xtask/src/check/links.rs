@@ -2,14 +2,15 @@
 
 use super::Finding;
 use super::tree::{SourceFile, Tree};
-use camino::{Utf8Component, Utf8Path, Utf8PathBuf};
+use crate::markdown::{links, prose, resolve};
+use camino::Utf8Path;
 
 /// `exists` reports whether a path relative to the repository exists; the tree holds only text files.
 pub(super) fn check(tree: &Tree, exists: impl Fn(&Utf8Path) -> bool) -> Vec<Finding> {
     let mut findings = Vec::new();
     for file in tree.files.iter().filter(|file| file.path.extension() == Some("md")) {
-        for (number, line) in prose(file) {
-            for link in targets(line).filter(|link| !link.contains(':')) {
+        for (number, line) in prose(&file.text) {
+            for link in links(line) {
                 let (relative, anchor) = link.split_once('#').unwrap_or((link, ""));
                 let path = if relative.is_empty() { file.path.clone() } else { resolve(&file.path, relative) };
                 let is_valid = match tree.file(path.as_str()) {
@@ -25,34 +26,9 @@ pub(super) fn check(tree: &Tree, exists: impl Fn(&Utf8Path) -> bool) -> Vec<Find
     findings
 }
 
-/// Lists the numbered lines outside code blocks.
-fn prose(file: &SourceFile) -> impl Iterator<Item = (usize, &str)> {
-    let mut is_code = false;
-    (1..).zip(file.text.lines()).filter(move |(_, line)| {
-        is_code ^= line.trim_start().starts_with("```");
-        !is_code
-    })
-}
-
-fn targets(line: &str) -> impl Iterator<Item = &str> {
-    line.split("](").skip(1).filter_map(|rest| Some(rest.split_once(')')?.0))
-}
-
-fn resolve(from: &Utf8Path, relative: &str) -> Utf8PathBuf {
-    let mut path = from.parent().map(Utf8Path::to_owned).unwrap_or_default();
-    for component in Utf8Path::new(relative).components() {
-        match component {
-            Utf8Component::ParentDir if path.pop() => {}
-            Utf8Component::CurDir => {}
-            other => path.push(other),
-        }
-    }
-    path
-}
-
 /// Lists the anchors that GitHub derives from the file's headings.
 fn anchors(file: &SourceFile) -> impl Iterator<Item = String> {
-    prose(file).filter(|(_, line)| line.starts_with('#')).map(|(_, line)| {
+    prose(&file.text).filter(|(_, line)| line.starts_with('#')).map(|(_, line)| {
         let title = line.trim_start_matches('#').trim().to_lowercase().replace(' ', "-");
         title.replace(|c: char| !c.is_alphanumeric() && !matches!(c, '-' | '_'), "")
     })

@@ -30,6 +30,23 @@ pub(super) const NEXTEST: Tool = Tool {
     usage: "cargo xtask test",
 };
 
+/// Renders the manual.
+pub(super) const MDBOOK: Tool =
+    Tool { name: "mdbook", version: "0.5.2", prebuilt: Some("0.5.2"), arguments: &[], usage: "cargo xtask book" };
+
+/// Adds Mermaid to the manual's site.
+pub(super) const MDBOOK_MERMAID: Tool = Tool {
+    name: "mdbook-mermaid",
+    version: "0.17.0",
+    prebuilt: Some("0.17.0"),
+    arguments: &[],
+    usage: "cargo xtask book",
+};
+
+/// Checks the links of the manual's site.
+pub(super) const LYCHEE: Tool =
+    Tool { name: "lychee", version: "0.23.0", prebuilt: Some("0.23.0"), arguments: &[], usage: "cargo xtask book" };
+
 /// Checks the dependencies' licenses, sources and bans.
 pub(super) const DENY: Tool = Tool {
     name: "cargo-deny",
