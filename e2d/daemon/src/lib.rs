@@ -15,6 +15,7 @@
 //! | `timeline`, `page`, `doctor` | all nodes' decisions; the status page; diagnostics |
 //! | [`run`] | the daemon |
 //! | [`cli`] | the commands |
+//! | `init` | PID 1 in a container; only in the binary |
 
 #![cfg_attr(not(feature = "ec2"), allow(dead_code, reason = "only the EC2 tasks produce some events"))]
 

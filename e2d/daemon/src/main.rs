@@ -1,9 +1,21 @@
 //! The `e2d` binary.
 
+mod init;
+
 use e2d::cli::{self, exit};
+use e2d_terminal::exit::{Exit, Failure};
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
+    match init::fork_if_pid_1() {
+        Ok(None) => {}
+        Ok(Some(code)) => return code,
+        Err(error) => {
+            let hint = "e2d runs as PID 1 and needs a second process; check the container's PID and memory limits";
+            return exit::report_outcome(Err(Failure::with_hint(Exit::TryAgain, error, hint).reason("InternalError")));
+        }
+    }
+
     #[cfg(target_env = "gnu")]
     limit_malloc_arenas();
     e2d_terminal::version::set_commit(e2d_commit::commit!());
