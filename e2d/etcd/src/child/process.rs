@@ -6,6 +6,7 @@ use super::User;
 use camino::Utf8Path;
 use e2d_core::base::id::Digest;
 use rustix::event::{PollFd, PollFlags, Timespec};
+use rustix::io::Errno;
 use rustix::process::{Pid, PidfdFlags, WaitId, WaitIdOptions};
 use serde::{Deserialize, Serialize};
 use std::fs::TryLockError;
@@ -53,8 +54,11 @@ impl Identity {
         match self.open() {
             // The PID may have been reused. Check after opening, because the pidfd then refers to a fixed process.
             Ok(pidfd) => Ok(self.is_alive().then_some(pidfd)),
-            Err(e) if e.raw_os_error() == Some(rustix::io::Errno::SRCH.raw_os_error()) => Ok(None),
-            Err(e) => Err(e),
+            Err(e) => match Errno::from_io_error(&e) {
+                // The last two mean that a thread has the ID now, which is likely after a container restarts.
+                Some(Errno::SRCH | Errno::INVAL | Errno::NOENT) => Ok(None),
+                _ => Err(e),
+            },
         }
     }
 
@@ -199,6 +203,13 @@ mod tests {
         assert!(Identity { pid: i32::MAX, ..own }.reopen().unwrap().is_none());
         let json = serde_json::to_string(&own).unwrap();
         assert_eq!(serde_json::from_str::<Identity>(&json).unwrap(), own);
+    }
+
+    #[test]
+    fn process_is_gone_if_a_thread_has_its_pid() {
+        let own = Identity::of(std::process::id().cast_signed()).unwrap();
+        let reopen = move || Identity { pid: rustix::thread::gettid().as_raw_nonzero().get(), ..own }.reopen();
+        assert!(std::thread::spawn(reopen).join().unwrap().unwrap().is_none());
     }
 
     #[test]
