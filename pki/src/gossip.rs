@@ -69,7 +69,10 @@ pub enum SecretError {
     #[error(transparent)]
     Read(#[from] ReadError),
     /// A world-accessible file must be assumed compromised.
-    #[error("{path} is world-accessible (mode {mode:04o}); replace the secret or run `chmod 0600` on it")]
+    #[error(
+        "{path} is world-accessible (mode {mode:04o}); replace the secret or run `chmod 0600` on it \
+         (in a Pod, set `defaultMode: 0440` and `fsGroup`)"
+    )]
     Exposed { path: Utf8PathBuf, mode: u32 },
     #[error("invalid private key {path}")]
     Key { path: Utf8PathBuf, source: KeyError },

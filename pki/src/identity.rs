@@ -80,7 +80,10 @@ pub enum IdentityError {
     #[error("private key {key} does not match certificate {certificate}")]
     Mismatch { certificate: Utf8PathBuf, key: Utf8PathBuf },
     /// A world-accessible key must be assumed compromised.
-    #[error("private key {path} is world-accessible (mode {mode:04o}); replace the key or run `chmod 0600` on it")]
+    #[error(
+        "private key {path} is world-accessible (mode {mode:04o}); replace the key or run `chmod 0600` on it \
+         (in a Pod, set `defaultMode: 0440` and `fsGroup`)"
+    )]
     Exposed { path: Utf8PathBuf, mode: u32 },
     /// A trusted CA file contains a certificate that is not a CA.
     #[error("{path} is not a CA certificate (subject {subject})")]

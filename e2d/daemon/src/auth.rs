@@ -23,7 +23,9 @@ pub(crate) fn passwords(auth: &EtcdAuth) -> Result<Vec<Credentials>, String> {
     let load = |path: &Utf8Path| {
         let file = std::fs::File::open(path)?;
         if file.metadata()?.mode() & 0o004 != 0 {
-            return Err(io::Error::other("the file is world-readable; run `chmod o-r` on it"));
+            return Err(io::Error::other(
+                "the file is world-readable; run `chmod o-r` on it (in a Pod, set `defaultMode: 0440` and `fsGroup`)",
+            ));
         }
         let mut bytes = Zeroizing::new(Vec::new());
         file.take(MAX_FILE_BYTES).read_to_end(&mut bytes)?;

@@ -15,13 +15,16 @@ use e2d_gossip::{Keyring, MasterSecret};
 use e2d_pki::gossip::SecretError;
 use e2d_pki::inspect::{self, Content};
 use e2d_pki::tls::{self, LiveIdentity};
-use e2d_pki::{GossipSecret, GossipSecrets, Identity, IdentityError, IdentityFiles, SecretSource, Usage, Validity};
+use e2d_pki::{
+    GossipSecret, GossipSecrets, Identity, IdentityError, IdentityFiles, SecretSource, Usage, Validity, Warning,
+};
 use e2d_support::error::chain;
 use jiff::Timestamp;
 use rustls::pki_types::ServerName;
 use rustls::time_provider::DefaultTimeProvider;
 use std::error::Error;
 use std::net::IpAddr;
+use std::os::unix::fs::MetadataExt as _;
 use std::sync::{Arc, PoisonError, RwLock};
 use tokio::sync::watch;
 use tokio_rustls::TlsAcceptor;
@@ -105,6 +108,9 @@ fn load(
     let unusable = |source| CertificateError::Unusable { flag: flag_at_fault(keys, flag, pair, &source), source };
     let identity = Identity::load(&files(keys, pair), now).map_err(unusable)?;
     for warning in identity.warnings() {
+        if matches!(warning, Warning::GroupCanReachKey { path, .. } if is_mounted_for_group(path)) {
+            continue;
+        }
         tracing::warn!(what = %warning, reason = %Code::CertificateWarning, "certificate needs attention");
     }
 
@@ -127,6 +133,13 @@ fn load(
     }
 
     Ok(identity)
+}
+
+/// Returns whether root owns the key and its group can only read it, like a Secret in a Pod with `fsGroup`. No stricter
+/// mode would let this process read it.
+fn is_mounted_for_group(key: &Utf8Path) -> bool {
+    let runs_as_root = rustix::process::geteuid().is_root();
+    !runs_as_root && std::fs::metadata(key).is_ok_and(|file| file.uid() == 0 && file.mode() & 0o077 == 0o040)
 }
 
 fn is_san_mismatch(error: &rustls::Error) -> bool {

@@ -7,6 +7,7 @@
 pub mod disk;
 pub mod quarantine;
 mod snapshot;
+mod volume;
 mod wal;
 
 pub use wal::Torn;
@@ -64,7 +65,8 @@ pub enum Contents {
         /// Up to eight of the entries that suggest a wrong path.
         names: Vec<String>,
     },
-    /// The directory or its `member/` is not owned by this process's user.
+    /// The directory or its `member/` is not owned by this process's user. Root may own the directory itself, if this
+    /// process's group can write to it.
     OtherOwner { path: Utf8PathBuf, uid: u32 },
 }
 
@@ -177,7 +179,9 @@ pub fn detect_foreign(
     let member = data_dir.join("member");
 
     // Check the owner first, because another user's directory may be unreadable.
-    for path in [data_dir, &member] {
+    let state = state_dir(data_dir);
+    let private = if volume::is_shared_with_own_group(data_dir) { state.as_path() } else { data_dir };
+    for path in [private, &member] {
         if let Some(uid) = other_owner(path).map_err(failed(path))? {
             return Ok(Some(Contents::OtherOwner { path: path.to_owned(), uid }));
         }
@@ -191,7 +195,7 @@ pub fn detect_foreign(
 
     // `member/`, a WAL or a node identity file proves that this is a data directory, so other entries are ignored.
     // Without them, the path could be any directory.
-    let identity = state_dir(data_dir).join("identity");
+    let identity = state.join("identity");
     let has_identity = identity.try_exists().map_err(failed(&identity))?;
     let is_data_dir = has_identity || names.iter().any(|name| name == "member") || has_wal(data_dir, wal_dir)?;
     if is_data_dir {
@@ -219,13 +223,15 @@ fn suggests_wrong_path(data_dir: &Utf8Path, name: &str) -> bool {
 }
 
 /// Creates a data directory with mode 0700. One that also holds other files keeps its mode, because other users may
-/// need them; `member/` and `e2d/` are private in any case (S19).
+/// need them, and so does an `fsGroup` volume; `member/` and `e2d/` are private in any case (S19).
 pub fn create(data_dir: &Utf8Path) -> io::Result<()> {
     let is_unrelated =
         |name: &String| !name.starts_with('.') && !matches!(name.as_str(), "e2d" | "member" | "lost+found");
-    if !names(data_dir).is_ok_and(|names| names.iter().any(is_unrelated)) {
+    let has_other_files = names(data_dir).is_ok_and(|names| names.iter().any(is_unrelated));
+    if !has_other_files && !volume::is_shared_with_own_group(data_dir) {
         return durable::private_dir(data_dir);
     }
+
     let member = data_dir.join("member");
     if member.is_dir() { durable::private_dir(&member) } else { Ok(()) }
 }

@@ -22,7 +22,10 @@ pub enum LoadError {
     #[error(transparent)]
     Read(#[from] ReadError),
     /// A world-accessible key must be assumed compromised; see [`Exposure`].
-    #[error("CA key {path} is world-accessible (mode {mode:04o}); replace the key or run `chmod 0600` on it")]
+    #[error(
+        "CA key {path} is world-accessible (mode {mode:04o}); replace the key or run `chmod 0600` on it \
+         (in a Pod, set `defaultMode: 0440` and `fsGroup`)"
+    )]
     Exposed { path: Utf8PathBuf, mode: u32 },
     /// The certificate and key files do not contain a valid CA.
     #[error("cannot load a CA from {certificate} and {key}")]

@@ -206,13 +206,12 @@ async fn create_data_dir(
     // This guard cleans up when it is dropped, which includes a cancellation by a signal.
     let cleanup = Cleanup { launch: &launch, database: state_dir.join(RESTORED_DATABASE), before };
 
-    for directory in [directory, &state_dir] {
-        durable::private_dir(directory).map_err(|source| {
-            let hint = "check the permissions of the parent directory";
-            Failure::failed_with_hint(IntoError::Create { directory: directory.to_owned(), source }, hint)
-                .reason(CoreCode::RestoreFailed)
-        })?;
-    }
+    let created = datadir::create(directory).and_then(|()| durable::private_dir(&state_dir));
+    created.map_err(|source| {
+        let hint = "check the permissions of the parent directory";
+        Failure::failed_with_hint(IntoError::Create { directory: directory.to_owned(), source }, hint)
+            .reason(CoreCode::RestoreFailed)
+    })?;
 
     let is_verified = source.listed.verified.is_some();
     let backup = Backup {
