@@ -15,6 +15,7 @@ mod ec2;
 mod event;
 mod gossip;
 mod liveness;
+mod machine;
 mod name;
 mod observe;
 mod reconcile;

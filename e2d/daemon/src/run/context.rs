@@ -1,7 +1,7 @@
 //! Startup checks, and the state that all tasks share: paths, etcd binaries, the backup store and keys.
 
-use super::name;
 use super::replica::Replicator;
+use super::{machine, name};
 use crate::code::Code;
 use crate::config::value::Size;
 use crate::config::{Config, Keys, Security, Site};
@@ -366,7 +366,7 @@ fn local_node(config: &Config, data_dir: &Utf8Path) -> LocalNode {
         boot: BootId(rand::random::<u64>().max(1)),
         peer_url: format!("{scheme}://{}", config.network.peer()),
         client_url: format!("{scheme}://{}", config.network.client()),
-        machine: std::fs::read_to_string("/etc/machine-id").map(|id| id.trim().to_owned()).unwrap_or_default(),
+        machine: machine::id(config),
         mounted: config.site.data_disk.is_some() || datadir::is_mount(data_dir).unwrap_or(false),
         instance: None,
         launch: None,

@@ -1,10 +1,9 @@
 //! The details that this node gossips about its host and settings, and their comparison with those of its peers.
 
 use crate::run::context::Context;
+use crate::run::machine;
 use e2d_core::observe::World;
 use e2d_core::state::node_details::{BootstrapVeto, Fingerprint, NodeDetails};
-
-const KERNEL_BOOT_ID: &str = "/proc/sys/kernel/random/boot_id";
 
 /// A setting's name in messages, and its value.
 type Setting = (&'static str, fn(&Context) -> String);
@@ -20,8 +19,7 @@ const BACKUP_SETTINGS: [Setting; 4] = [
 
 pub(super) fn at_startup(context: &Context) -> NodeDetails {
     let mut details = NodeDetails::default();
-    let boot_id = std::fs::read_to_string(KERNEL_BOOT_ID).ok().filter(|id| !id.trim().is_empty());
-    details.kernel_boot = boot_id.map(|id| Fingerprint::of(id.trim()));
+    details.kernel_boot = machine::kernel_boot(&context.me.machine);
     details.store_url = context.store.as_ref().map(|store| Fingerprint::of(&store.describe()));
     details.backup_settings = BACKUP_SETTINGS.iter().map(|(_, value)| Fingerprint::of(&value(context))).collect();
 
