@@ -1,4 +1,5 @@
 //! Serves `/metrics`, `/metrics/etcd`, `/healthz` and `/readyz`, over plain HTTP on loopback or over mutual TLS.
+//! `--probe-addr` serves only the last two, over plain HTTP.
 //!
 //! Only GET and HEAD are allowed. Timeouts and limits on headers and connections bound what a client can cost (S22).
 
@@ -51,13 +52,21 @@ const ETCD_METRICS_PATH: &str = "/metrics/etcd";
 /// The timeout for scraping etcd's metrics.
 const ETCD_SCRAPE_TIMEOUT: Duration = Duration::from_secs(5);
 
+/// What a listener serves.
+#[derive(Clone)]
+pub(crate) enum Endpoints {
+    /// Only `/healthz` and `/readyz`, whose replies are constant text.
+    Probes,
+    /// Also the metrics, including those of the etcd in this data directory.
+    All { data_dir: Utf8PathBuf },
+}
+
 /// The data sources of the HTTP endpoints.
 #[derive(Clone)]
 pub(crate) struct ServerState {
     /// The state that the reconciler last published.
     pub(crate) published: watch::Receiver<Arc<PublishedState>>,
-    /// The data directory of the local etcd, whose metrics are proxied.
-    pub(crate) data_dir: Utf8PathBuf,
+    pub(crate) endpoints: Endpoints,
 }
 
 /// Serves until the task is aborted.
@@ -104,10 +113,14 @@ pub(crate) async fn accept(listener: &TcpListener, limiter: &ConnectionLimiter) 
 
 async fn serve_connection(stream: impl AsyncRead + AsyncWrite + Unpin, state: ServerState) {
     let service = service_fn(|request: Request<Incoming>| {
-        let ServerState { published: current, data_dir } = &state;
+        let ServerState { published: current, endpoints } = &state;
         let current = current.borrow().clone();
         async move {
             let (method, path) = (request.method(), request.uri().path());
+            let Endpoints::All { data_dir } = endpoints else {
+                return Ok(respond_to_probe(method, path, &current));
+            };
+
             let etcd_metrics = match path {
                 ETCD_METRICS_PATH if is_read_only(method) => {
                     Some(scrape::all_metrics(data_dir, ETCD_SCRAPE_TIMEOUT).await)
@@ -126,6 +139,16 @@ async fn serve_connection(stream: impl AsyncRead + AsyncWrite + Unpin, state: Se
 
 fn is_read_only(method: &Method) -> bool {
     matches!(*method, Method::GET | Method::HEAD)
+}
+
+fn respond_to_probe(method: &Method, path: &str, published: &PublishedState) -> Response<Full<Bytes>> {
+    if matches!(path, "/healthz" | "/readyz") {
+        return respond(method, path, published, None);
+    }
+
+    let mut response = Response::new(Full::new(Bytes::from("not found; use /healthz or /readyz\n")));
+    *response.status_mut() = StatusCode::NOT_FOUND;
+    response
 }
 
 /// Builds the response to one request. The caller passes etcd's own metrics if those were requested. Does no I/O except
@@ -209,11 +232,19 @@ mod tests {
         assert_eq!(code("/healthz", &published_state(true, "open", old)), 503);
     }
 
+    /// S18: the probe listener has no authentication.
+    #[test]
+    fn probe_listener_serves_no_metrics() {
+        let published = published_state(false, "stopped", Duration::ZERO);
+        let code = |path| respond_to_probe(&Method::GET, path, &published).status().as_u16();
+        assert_eq!(["/healthz", "/readyz", "/metrics", ETCD_METRICS_PATH].map(code), [200, 503, 404, 404]);
+    }
+
     /// S22: other methods, oversized headers and slow clients are rejected cheaply.
     #[tokio::test(start_paused = true)]
     async fn invalid_and_slow_requests_are_rejected() {
         let (sender, published) = watch::channel(Arc::new(published_state(true, "open", Duration::ZERO)));
-        let state = ServerState { published, data_dir: "nowhere".into() };
+        let state = ServerState { published, endpoints: Endpoints::All { data_dir: "nowhere".into() } };
         let status_line = async |text: &[u8]| {
             let (mut client, server) = tokio::io::duplex(64 * 1024);
             let server = tokio::spawn(serve_connection(server, state.clone()));
@@ -245,7 +276,11 @@ mod tests {
         let listener = listen("[::]:0".parse().unwrap()).await.unwrap();
         let port = listener.local_addr().unwrap().port();
         let (sender, published) = watch::channel(Arc::new(published_state(true, "open", Duration::ZERO)));
-        let server = tokio::spawn(serve(listener, None, ServerState { published, data_dir: "nowhere".into() }));
+        let server = tokio::spawn(serve(
+            listener,
+            None,
+            ServerState { published, endpoints: Endpoints::All { data_dir: "nowhere".into() } },
+        ));
         let request = async |from: &str| {
             let socket = tokio::net::TcpSocket::new_v4().unwrap();
             socket.bind(format!("{from}:0").parse().unwrap()).unwrap();

@@ -210,7 +210,7 @@ async fn check_ports(network: &Network) -> Result<(), Failure> {
     Ok(())
 }
 
-/// Starts the listeners: the admin socket, metrics, and the TCP admin API if TLS is configured.
+/// Starts the listeners: the admin socket, metrics, probes, and the TCP admin API if TLS is configured.
 async fn listen(context: &Context, service: admin::AdminService) -> Result<Vec<JoinHandle<()>>, Failure> {
     let network = &context.config.network;
     let invalid = |error: rustls::Error| {
@@ -223,11 +223,19 @@ async fn listen(context: &Context, service: admin::AdminService) -> Result<Vec<J
         Failure::with_hint(Exit::TryAgain, error, "check whether another e2d is using this data directory")
             .reason(Code::ListenFailed)
     })?;
+
     let metrics = http::listen(network.metrics()).await.map_err(|error| listen_failed(error, "--metrics-addr"))?;
     let tls = acceptor(false)?.filter(|_| network.metrics_transport() == MetricsTransport::MutualTls);
-    let published =
-        http::ServerState { published: service.picture.clone(), data_dir: context.config.site.data_dir.clone() };
+    let endpoints = http::Endpoints::All { data_dir: context.config.site.data_dir.clone() };
+    let published = http::ServerState { published: service.picture.clone(), endpoints };
     let mut listeners = vec![tokio::spawn(socket), tokio::spawn(http::serve(metrics, tls, published))];
+
+    if let Some(address) = network.probe() {
+        let probes = http::listen(address).await.map_err(|error| listen_failed(error, "--probe-addr"))?;
+        let published = http::ServerState { published: service.picture.clone(), endpoints: http::Endpoints::Probes };
+        listeners.push(tokio::spawn(http::serve(probes, None, published)));
+    }
+
     if let Some(tls) = acceptor(true)? {
         let admin = http::listen(network.admin()).await.map_err(|error| listen_failed(error, "--admin-addr"))?;
         listeners.push(tokio::spawn(admin::tcp::serve(admin, tls, service)));

@@ -92,6 +92,7 @@ pub(super) const SERVICES: [&super::key::Key<super::address::Listen>; 5] =
 pub struct Network {
     host: IpAddr,
     addresses: [SocketAddr; 5],
+    probe: Option<SocketAddr>,
     metrics_transport: MetricsTransport,
     security: Security,
 }
@@ -101,9 +102,11 @@ impl Network {
     /// has the TLS files, if TLS is configured.
     ///
     /// Fails with all problems if a listener is beyond loopback without TLS or `--insecure`, or two share an address.
+    /// `probe` may be any address, because it reveals only whether the node is up and ready.
     pub(super) fn new(
         host: IpAddr,
         listeners: &[Listener; 5],
+        probe: Option<SocketAddr>,
         keys: Option<Keys>,
         insecure: bool,
     ) -> Result<Self, Vec<ConfigError>> {
@@ -111,7 +114,7 @@ impl Network {
         if keys.is_none() && !insecure {
             problems.extend(beyond_loopback(listeners));
         }
-        problems.extend(same_address(listeners));
+        problems.extend(same_address(listeners, probe));
         if !problems.is_empty() {
             return Err(problems);
         }
@@ -126,7 +129,7 @@ impl Network {
             None if insecure => Security::Insecure,
             None => Security::Loopback,
         };
-        Ok(Self { host, addresses, metrics_transport, security })
+        Ok(Self { host, addresses, probe, metrics_transport, security })
     }
 
     /// Returns the IP address that this node advertises to other nodes.
@@ -171,6 +174,11 @@ impl Network {
         self.addresses[4]
     }
 
+    /// Returns the address that serves only `/healthz` and `/readyz`, if there is one.
+    pub(crate) fn probe(&self) -> Option<SocketAddr> {
+        self.probe
+    }
+
     #[must_use]
     pub fn metrics_transport(&self) -> MetricsTransport {
         self.metrics_transport
@@ -204,21 +212,20 @@ fn beyond_loopback(listeners: &[Listener]) -> Vec<ConfigError> {
     problems
 }
 
-fn same_address(listeners: &[Listener; 5]) -> Vec<ConfigError> {
+fn same_address(listeners: &[Listener; 5], probe: Option<SocketAddr>) -> Vec<ConfigError> {
     let [client, others @ ..] = listeners;
     let mut taken: Vec<_> =
         client_listen(client.address).into_iter().map(|address| (address, client.service)).collect();
+    let others = others.iter().map(|listener| (listener.address, listener.service));
+    let probe = probe.map(|address| (address, &keys::PROBE_ADDR.decl));
+
     let mut problems = Vec::new();
-    for listener in others {
-        match taken.iter().find(|(address, _)| *address == listener.address) {
-            Some((address, first)) => {
-                problems.push(ConfigError::SameAddress {
-                    first,
-                    second: listener.service,
-                    address: address.to_string(),
-                });
+    for (wanted, service) in others.chain(probe) {
+        match taken.iter().find(|(address, _)| *address == wanted) {
+            Some((_, first)) => {
+                problems.push(ConfigError::SameAddress { first, second: service, address: wanted.to_string() });
             }
-            None => taken.push((listener.address, listener.service)),
+            None => taken.push((wanted, service)),
         }
     }
     problems

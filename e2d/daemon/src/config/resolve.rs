@@ -23,6 +23,7 @@ use std::net::{IpAddr, Ipv4Addr};
 pub struct DraftConfig {
     host: Option<(IpAddr, Origin)>,
     listen: [(Listen, Origin); 5],
+    probe: Option<Listen>,
     keys: Option<Keys>,
     insecure: bool,
     pub(super) site: Site,
@@ -77,6 +78,7 @@ fn draft(reader: &mut Reader<'_>) -> Read<DraftConfig> {
     // Read every key before returning on an error, so that all errors are reported.
     let host = reader.optional(&keys::HOST);
     let listen = SERVICES.map(|key| reader.one(key));
+    let probe = reader.optional(&keys::PROBE_ADDR);
     let keys = reader.keys();
     let insecure = reader.one(&keys::INSECURE);
 
@@ -103,6 +105,7 @@ fn draft(reader: &mut Reader<'_>) -> Read<DraftConfig> {
     Ok(DraftConfig {
         host: host?,
         listen: [client, peer, gossip, admin, metrics],
+        probe: probe?.map(|(listen, _)| listen),
         keys: keys?,
         insecure: insecure?.0,
         site,
@@ -155,7 +158,8 @@ impl DraftConfig {
             };
             Listener { service, ip_source, address: listen.resolve(host) }
         });
-        let network = Network::new(host, &listeners, self.keys, self.insecure)
+        let probe = self.probe.map(|listen| listen.resolve(host));
+        let network = Network::new(host, &listeners, probe, self.keys, self.insecure)
             .map_err(|problems| InvalidConfigError { problems })?;
 
         Ok(Config {

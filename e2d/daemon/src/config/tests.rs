@@ -213,6 +213,17 @@ fn tls_and_gossip_key_files_are_validated_together() {
 }
 
 #[test]
+fn probe_listener_is_opt_in_and_needs_no_tls() {
+    let probe = |pairs: &[(&str, &str)]| resolve(&flags(pairs)).map(|config| config.network.probe());
+    assert_eq!(probe(&[]), Ok(None));
+    assert_eq!(probe(&[("probe-addr", "10.0.0.8")]), Ok("10.0.0.8:7979".parse().ok()));
+    assert_eq!(
+        probe(&[("probe-addr", ":7982")]).unwrap_err(),
+        ["metrics-addr and probe-addr both listen on 127.0.0.1:7982"]
+    );
+}
+
+#[test]
 fn two_listeners_cannot_share_an_address() {
     assert_eq!(
         resolve(&flags(&[("peer-addr", ":2379")])).unwrap_err(),

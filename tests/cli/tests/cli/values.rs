@@ -29,6 +29,7 @@ const WRONG: &[(&str, &[&str])] = &[
     ("gossip-addr", &["etcd", "255.255.255.255"]),
     ("admin-addr", &["etcd", "10.0.0.1:"]),
     ("metrics-addr", &["etcd", "10.0.0.1:-1"]),
+    ("probe-addr", &["etcd", "10.0.0.1:-1"]),
     ("insecure", &["yes", "2"]),
     ("etcd-password-file", &[","]),
     ("etcd-cert-auth", &["yes", "2"]),

@@ -29,6 +29,10 @@ fn metrics(text: &str) -> Result<Listen, ValueError> {
     address::listen(text, 7982)
 }
 
+fn probe(text: &str) -> Result<Listen, ValueError> {
+    address::listen(text, 7979)
+}
+
 table! {
     HOST: IpAddr = Decl::new(Section::Network, "host", "IP", "IP address to advertise to other nodes")
         .derived_default("the default route's source address with TLS or `peer-discovery`, otherwise 127.0.0.1")
@@ -81,4 +85,12 @@ table! {
         )
         .allowed(LISTEN, "127.0.0.1:7982")
         .parse_with(metrics);
+
+    PROBE_ADDR: Listen = Decl::new(Section::Network, "probe-addr", "ADDR", "Listen address for `/healthz` and `/readyz` over plain HTTP")
+        .detail(
+            "For a kubelet or load balancer, which has no client certificate. It serves nothing else, and so needs \
+             neither TLS nor `--insecure`. `0.0.0.0` means the `host` address.",
+        )
+        .allowed(LISTEN, "0.0.0.0:7979")
+        .parse_with(probe);
 }
