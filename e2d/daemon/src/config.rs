@@ -11,6 +11,7 @@ pub mod discovery;
 pub mod duration;
 mod error;
 mod etcd_arg;
+pub(crate) mod etcd_path;
 mod file;
 pub mod iam;
 pub mod key;

@@ -93,7 +93,7 @@ impl FindError {
 /// A binary's name and its installation hint.
 type BinarySpec = (&'static str, &'static str);
 
-const ETCD: BinarySpec = ("etcd", "etcd 3.4 to 3.7 (Debian: etcd-server)");
+const ETCD: BinarySpec = ("etcd", "etcd 3.4 to 3.7 (Debian: e2d-etcd)");
 const ETCDUTL: BinarySpec = ("etcdutl", "etcdutl 3.5.10 or newer (Debian 13: etcd-client)");
 const ETCDCTL: BinarySpec = ("etcdctl", "etcdctl 3.4 (Debian 12: etcd-client)");
 
@@ -247,7 +247,7 @@ mod tests {
     async fn missing_binary_error_says_what_to_install() {
         let empty = BinDir::with(&[]);
         let error = find(Some(empty.path()), OsStr::new("/nowhere")).await.unwrap_err().to_string();
-        let expected = "install etcd 3.4 to 3.7 (Debian: etcd-server) or set --etcd-bin-dir";
+        let expected = "install etcd 3.4 to 3.7 (Debian: e2d-etcd) or set --etcd-bin-dir";
         assert_eq!(error, format!("etcd not found in {}; {expected}", empty.path()));
     }
 

@@ -2,8 +2,8 @@
 
 use super::Checks;
 use crate::code::Code;
-use crate::config::Config;
 use crate::config::address::SeedHost;
+use crate::config::{Config, etcd_path};
 use crate::key_files::{Certificates, keyring};
 use crate::proto::StatusReply;
 use crate::status::certificates;
@@ -24,7 +24,7 @@ const FSYNC_SAMPLES: usize = 200;
 const TIMEOUT: Duration = Duration::from_secs(3);
 
 pub(super) async fn etcd(checks: &mut Checks, config: &Config) {
-    let path = std::env::var_os("PATH").unwrap_or_default();
+    let path = etcd_path::search_path();
     let installed = Installed::find(config.site.etcd_bin_dir.as_deref(), &path).await;
     let found =
         installed.as_ref().map(Installed::last_checked).map(|etcd| format!("{} at {}", etcd.version, etcd.path));

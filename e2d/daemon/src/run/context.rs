@@ -4,7 +4,7 @@ use super::replica::Replicator;
 use super::{machine, name};
 use crate::code::Code;
 use crate::config::value::Size;
-use crate::config::{Config, Keys, Security, Site};
+use crate::config::{Config, Keys, Security, Site, etcd_path};
 use crate::degraded::Degraded;
 use crate::disk::{RESTORED_DATABASE, SCRATCH, foreign_owner, store_dir};
 use crate::drill;
@@ -297,7 +297,7 @@ fn io_failure(source: &io::Error, error: Box<dyn Error + Send + Sync>) -> Failur
 /// A node can run without the restore tools. If they are permanently unusable, the second value is a message for the
 /// node's status.
 async fn find_binaries(site: &Site) -> Result<(Alternatives, Option<String>), Failure> {
-    let path = std::env::var_os("PATH").unwrap_or_default();
+    let path = etcd_path::search_path();
     let found = Alternatives::find(site.etcd_bin_dir.as_deref(), &site.etcd_versions_dir, &path).await;
     let binaries = found.map_err(|error| {
         if error.is_transient() {
@@ -307,7 +307,7 @@ async fn find_binaries(site: &Site) -> Result<(Alternatives, Option<String>), Fa
         permanent_failure(
             Code::EtcdBinaryUnusable,
             error.into(),
-            "e2d does not bundle etcd; install it on PATH, or set --etcd-bin-dir",
+            "use the e2d bundle, install the e2d-etcd package, put etcd on PATH, or set --etcd-bin-dir",
         )
     })?;
 

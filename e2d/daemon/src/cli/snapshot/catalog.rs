@@ -5,7 +5,7 @@ use super::progress::ProgressStore;
 use crate::cli::code::{Code, CoreCode, RunCode};
 use crate::cli::exit::{Exit, Failure};
 use crate::cli::output::note;
-use crate::config::Site;
+use crate::config::{Site, etcd_path};
 use crate::store;
 use e2d_backup::catalogue::{self, Contents, DamagedSnapshot, ListedSnapshot};
 use e2d_backup::choice::{Choice, SelectionCriteria, Trust, choose};
@@ -159,7 +159,7 @@ impl Catalog {
 
     /// Finds the etcd binaries for the version that the lineage object records, or else the default ones.
     pub(in crate::cli) async fn find_binaries(&self, site: &Site) -> Result<Programs, FindError> {
-        let path = std::env::var_os("PATH").unwrap_or_default();
+        let path = etcd_path::search_path();
         let target = self.lineage.as_ref().ok().and_then(|lineage| lineage.as_ref()?.etcd.as_ref());
         let installed = Alternatives::find(site.etcd_bin_dir.as_deref(), &site.etcd_versions_dir, &path).await?;
         Ok(installed.closest(target.map(|target| target.for_restore().version)).await)

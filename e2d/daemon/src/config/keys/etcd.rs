@@ -39,7 +39,7 @@ fn defrag(text: &str) -> Result<u64, ValueError> {
 
 table! {
     ETCD_BIN_DIR: Utf8PathBuf = Decl::new(Section::Etcd, "etcd-bin-dir", "DIR", "Directory of the etcd and etcdutl binaries")
-        .derived_default("`PATH`")
+        .derived_default("a bundle's own etcd, otherwise `PATH`, e2d's directory, then `/usr/lib/e2d/etcd`")
         .allowed("a directory", "/opt/etcd/bin")
         .parse_with(value::path);
 
