@@ -14,6 +14,7 @@ mod extensions;
 mod extras;
 pub mod machine;
 mod placeholders;
+mod platforms;
 mod pulumi;
 mod read;
 mod reference;
@@ -30,6 +31,7 @@ pub use components::{Components, OidcProvider, PodSecurity};
 pub use control_plane_stack::{BackupReplica, LoadBalancer, NodeGroup};
 pub use extras::{HelmChart, PeerDomain, Secret};
 pub(crate) use placeholders::ISSUER_HOST as PLACEHOLDER_ISSUER;
+pub(crate) use platforms::Platform;
 pub use read::{FileError, read};
 pub(crate) use read::{from_text, read_with_warnings};
 pub use reference::page;
@@ -196,6 +198,7 @@ pub struct Cluster {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub kubernetes_version: Option<String>,
     /// Downloads that replace the pinned ones, by component name. Use them for mirrors and other versions.
+    /// `amd64/NAME` and `arm64/NAME` apply to one CPU architecture.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub downloads: BTreeMap<String, Download>,
     /// Networks that may reach the Kubernetes API and e2d's admin API, in addition to the VPC and peered networks.

@@ -18,10 +18,11 @@ Parameters:
   ImageId:
     Type: AWS::SSM::Parameter::Value<AWS::EC2::Image::Id>
     Default: /aws/service/debian/release/13/latest/amd64
-    Description: SSM parameter that names a Debian AMI of the packages' architecture
+    Description: SSM parameter that names a Debian AMI of the packages' architecture; for Graviton, replace amd64 with arm64
   InstanceType:
     Type: String
     Default: m6i.large
+    Description: Instance type of the AMI's architecture, such as m7g.large for arm64
   KeyName:
     Type: String
     Default: ""

@@ -22,7 +22,7 @@ pub(super) fn problems(cluster: &Cluster) -> Vec<String> {
 }
 
 fn ask_e2d(cluster: &Cluster) -> Result<Vec<String>, String> {
-    let e2d = package::locate("e2d", None).map_err(|_| "install e2d beside control-plane, or in PATH")?;
+    let e2d = package::locate("e2d", None).ok_or("install e2d beside control-plane, or in PATH")?;
 
     // This command validates the settings as `e2d run` does, without any I/O.
     let mut command = Command::new(&e2d);

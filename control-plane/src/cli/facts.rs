@@ -4,6 +4,8 @@ use super::cluster_file::warn;
 use crate::cluster::AddonFacts;
 use crate::support::input::{self, json};
 use camino::Utf8Path;
+use control_plane_stack::Image;
+use control_plane_stack::components::{Architecture, Download};
 use e2d_terminal::spelling::nearest;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
@@ -15,14 +17,58 @@ struct StackFields {
     stack: control_plane_stack::Facts,
 }
 
+/// `stack.amd64` or `stack.arm64`, for the node groups whose architecture is not the controllers'.
+#[derive(Default, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub(super) struct OtherFacts {
+    pub(super) image: Option<Image>,
+    pub(super) package: Option<Download>,
+}
+
 pub(super) fn for_addons(path: &Utf8Path) -> Result<AddonFacts, String> {
     read(path).and_then(addon_facts).map_err(|problem| describe(path, &problem))
 }
 
-pub(super) fn for_stack(path: &Utf8Path) -> Result<control_plane_stack::Facts, String> {
-    let StackFields { account_id, stack } =
-        read(path).map(Value::Object).and_then(json::convert).map_err(|problem| describe(path, &problem))?;
-    Ok(control_plane_stack::Facts { account_id, ..stack })
+pub(super) fn for_stack(
+    path: &Utf8Path,
+    controllers: Architecture,
+) -> Result<(control_plane_stack::Facts, OtherFacts), String> {
+    read(path).and_then(|fields| stack_facts(fields, controllers)).map_err(|problem| describe(path, &problem))
+}
+
+fn stack_facts(
+    mut fields: Map<String, Value>,
+    controllers: Architecture,
+) -> Result<(control_plane_stack::Facts, OtherFacts), String> {
+    let mut other = OtherFacts::default();
+    if let Some(Value::Object(stack)) = fields.get_mut("stack") {
+        if stack.contains_key(&controllers.to_string()) {
+            return Err(format!(
+                "stack.{controllers}: `instance_type` is {controllers}, so its facts belong in stack.image and stack.package"
+            ));
+        }
+        set_architecture(stack, controllers)
+            .map_err(|found| format!("stack.image.architecture is {found}, but `instance_type` is {controllers}"))?;
+
+        let key = controllers.other().to_string();
+        if let Some(section) = stack.remove(&key) {
+            let in_section = |problem: String| format!("stack.{key}: {problem}");
+            let mut section: Map<String, Value> = json::convert(section).map_err(in_section)?;
+            set_architecture(&mut section, controllers.other())
+                .map_err(|found| format!("stack.{key}.image.architecture is {found}, and must be {key}"))?;
+            other = json::convert(section.into()).map_err(in_section)?;
+        }
+    }
+
+    let StackFields { account_id, stack } = json::convert(fields.into())?;
+    Ok((control_plane_stack::Facts { account_id, ..stack }, other))
+}
+
+/// Fills in the architecture of a section's image if it has none. Fails with the image's own if that is the opposite one.
+fn set_architecture(section: &mut Map<String, Value>, expected: Architecture) -> Result<(), Architecture> {
+    let Some(Value::Object(image)) = section.get_mut("image") else { return Ok(()) };
+    let found = image.entry("architecture").or_insert_with(|| json!(expected));
+    if *found == json!(expected.other()) { Err(expected.other()) } else { Ok(()) }
 }
 
 /// Deserializing through `#[serde(flatten)]` would drop the path of an invalid value from the error.

@@ -63,8 +63,9 @@ impl InstallerArgs {
 
         let role = if self.worker { Role::Worker } else { Role::Controller };
         let architecture = if self.arm64 { Architecture::Arm64 } else { Architecture::Amd64 };
-        let package = Package::assemble(self.package.as_deref(), architecture)?;
+        let package = Package::assemble(self.package.as_deref(), architecture, "the installer")?;
 
+        components::check_override_urls(&cluster.downloads, architecture, role).map_err(super::template::failure)?;
         let mut downloads = cluster.downloads.clone();
         downloads.extend(published_downloads(&file, cluster, architecture, role)?);
         let components =
@@ -93,7 +94,7 @@ impl InstallerArgs {
     }
 }
 
-/// Reads the published checksums of the Kubernetes binaries that have neither a pin nor an override.
+/// Reads the published checksums of the Kubernetes binaries that need a lookup, and returns them as overrides.
 /// Does not contact AWS.
 pub(super) fn published_downloads(
     file: &ClusterFile,
@@ -102,13 +103,14 @@ pub(super) fn published_downloads(
     role: Role,
 ) -> Result<BTreeMap<String, Download>, Failure> {
     let version = cluster.kubernetes_version();
-    let names = components::unpinned(version, architecture, role, &cluster.downloads);
+    let names = releases::to_look_up(version, architecture, role, &cluster.downloads);
     if names.is_empty() {
         return Ok(BTreeMap::new());
     }
     super::runtime()?.block_on(async {
         // Only the HTTP client is used. Any region keeps the SDK from asking IMDS for one.
         let aws = Aws::connect(Some(file.region.as_deref().unwrap_or("us-east-1"))).await;
-        releases::published(&aws, version, architecture, &names).await.map_err(super::failed)
+        let published = releases::published(&aws, version, architecture, &names).await.map_err(super::failed)?;
+        Ok(releases::as_overrides(architecture, &published))
     })
 }

@@ -1,13 +1,14 @@
 //! `control-plane template`: prints a CloudFormation template without contacting AWS.
 
 use super::cluster_file::{read_cluster_file, select_cluster};
+use super::facts::OtherFacts;
 use super::installer::published_downloads;
-use crate::cluster::{Cluster, ClusterFile};
+use crate::cluster::{Cluster, ClusterFile, Platform};
 use crate::code::Code;
 use crate::deploy::releases;
 use camino::{Utf8Path, Utf8PathBuf};
 use clap::{Args, ValueEnum};
-use control_plane_stack::components::Role;
+use control_plane_stack::components::Architecture;
 use control_plane_stack::{Config, Error, Facts, Features, cluster_template_with};
 use e2d_terminal::conventions::Flags as _;
 use e2d_terminal::exit::{Exit, Failure};
@@ -55,17 +56,25 @@ impl TemplateArgs {
     pub(super) fn run(self) -> Result<(), Failure> {
         let file = read_cluster_file(&self.file)?;
         let (_, cluster) = select_cluster(&self.file, &file, self.cluster.as_deref())?;
-        let (mut config, features) = self.settings(&file, cluster).map_err(failure)?;
+        let (mut config, mut features) = self.settings(&file, cluster).map_err(failure)?;
         let facts = match &self.facts {
-            Some(path) => with_overrides(read_facts(path)?, &file).map_err(failure)?,
+            Some(path) => {
+                let (facts, other) = read_facts(path, features.architectures.of(&cluster.instance_type))?;
+                features.other_image = other.image;
+                features.other_package = other.package;
+                with_overrides(facts, &file).map_err(failure)?
+            }
             None => file.placeholder_stack_facts(&config),
         };
+
         facts.check(&config).map_err(failure)?;
         config.cluster_file = file.for_boot_in(&facts.account_id, cluster, &features, &[]);
         if self.placeholders {
             releases::add_placeholders(&mut config);
         } else if matches!(self.stack, Stack::Cluster) {
-            config.downloads.extend(published_downloads(&file, cluster, facts.image.architecture, Role::Controller)?);
+            for Platform { architecture, role, .. } in cluster.platforms(&features.architectures) {
+                config.downloads.extend(published_downloads(&file, cluster, architecture, role)?);
+            }
         }
 
         if matches!(self.stack, Stack::ReplicaKey | Stack::ReplicaBackups) {
@@ -101,8 +110,8 @@ impl TemplateArgs {
     }
 }
 
-fn read_facts(path: &Utf8Path) -> Result<Facts, Failure> {
-    super::facts::for_stack(path).map_err(|problem| {
+fn read_facts(path: &Utf8Path, controllers: Architecture) -> Result<(Facts, OtherFacts), Failure> {
+    super::facts::for_stack(path, controllers).map_err(|problem| {
         Failure::with_hint(Exit::BadConfiguration, Error::Invalid(problem), "docs/reference/facts.json is an example")
             .reason(Code::InvalidFactsFile)
     })

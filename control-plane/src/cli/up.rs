@@ -27,7 +27,8 @@ use std::time::Duration;
 pub(super) struct PlanArgs {
     #[command(flatten)]
     pub(super) target: TargetArgs,
-    /// Directory with the e2d and control-plane binaries to install [default: this binary's directory]
+    /// Directory with the e2d and control-plane binaries to install, or with amd64/ and arm64/ that have them
+    /// [default: this binary's directory]
     #[arg(long, value_name = "DIR")]
     package: Option<Utf8PathBuf>,
     /// Use the newest matching AMI instead of keeping the current one

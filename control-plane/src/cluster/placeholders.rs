@@ -1,12 +1,13 @@
 //! Stand-ins for the IDs that come from AWS, so that a cluster can be rendered and validated offline.
 
 use super::{AddonFacts, Cluster, ClusterFile};
-use control_plane_stack::components::Download;
+use control_plane_stack::components::{Architecture, Download};
 use control_plane_stack::{Config, Error, Facts, Features, Image, Issuer, IssuerPhase, Names, Subnet};
 use ipnet::{IpNet, Ipv4Net};
 use std::net::Ipv4Addr;
 
 const ACCOUNT: &str = "000000000000";
+const ROOT_DEVICE: &str = "/dev/xvda";
 /// Stands for the DNS name of an issuer whose stack does not exist yet.
 pub(crate) const ISSUER_HOST: &str = "issuer.placeholder.invalid";
 /// Reserved for documentation, so it overlaps no real network.
@@ -20,6 +21,8 @@ impl ClusterFile {
             .collect();
         let route_table = |subnet: &Subnet| (subnet.zone.clone(), vec![format!("rtb-placeholder{}", subnet.zone)]);
         let image = self.ami_id.clone().unwrap_or_else(|| "ami-placeholder".into());
+        let architecture = Architecture::of_instance_type(&config.instance_type);
+
         Facts {
             account_id: ACCOUNT.into(),
             vpc_id: self.vpc_id.clone().filter(|id| id != "default").unwrap_or_else(|| "vpc-placeholder".into()),
@@ -27,7 +30,7 @@ impl ClusterFile {
             route_tables: subnets.iter().map(route_table).collect(),
             subnets,
             hosted_zone_id: self.hosted_zone_id.clone(),
-            image: Image { id: image, root_device: "/dev/xvda".into(), ..Image::default() },
+            image: Image { id: image, root_device: ROOT_DEVICE.into(), architecture },
             package: Download { url: "s3://placeholder/package.tar".into(), sha256: "0".repeat(64) },
             ..Facts::default()
         }
@@ -42,6 +45,14 @@ impl ClusterFile {
             cluster.workload_identity.then(|| Issuer { host: ISSUER_HOST.into(), phase: IssuerPhase::Active });
         if let Some(issuer) = &features.issuer {
             config.cluster_file = self.for_boot_with(cluster, issuer);
+        }
+
+        let architecture = features.architectures.of(&cluster.instance_type).other();
+        let url = format!("s3://placeholder/package-{architecture}.tar");
+        features.other_package = Some(Download { url, sha256: "0".repeat(64) });
+        if self.group_needing_other_image(cluster, &features.architectures)?.is_some() {
+            let id = format!("ami-placeholder{architecture}");
+            features.other_image = Some(Image { id, root_device: ROOT_DEVICE.into(), architecture });
         }
         Ok((config, features))
     }

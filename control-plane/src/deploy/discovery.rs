@@ -3,6 +3,7 @@
 //! An ID in the cluster file takes precedence over the Pulumi module's tags. Results are sorted and an existing cluster
 //! keeps its choices, so that repeated runs render the same template.
 
+mod architectures;
 mod current;
 mod default_vpc;
 mod image;
@@ -10,8 +11,9 @@ mod load_balancer;
 mod network;
 mod subnets;
 
+pub(crate) use architectures::{find as architectures, supported_architecture};
 pub(crate) use current::Current;
-pub(crate) use image::{architecture, ec2_name, find as image, node_group_images};
+pub(crate) use image::{Choice, find as image, node_group_images};
 pub(crate) use network::Network;
 
 use crate::cluster::{AddonFacts, Cluster};

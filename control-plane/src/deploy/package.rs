@@ -5,14 +5,17 @@
 
 mod elf;
 mod files;
+mod source;
+
+pub(crate) use source::locate;
 
 use crate::code::Code;
 use aws_lc_rs::digest::{Context, SHA256};
 use camino::{Utf8Path, Utf8PathBuf};
 use control_plane_stack::components::Architecture;
 use e2d_terminal::exit::{Exit, Failure};
+use source::Source;
 use std::io::{self, BufWriter, Read, Write};
-use std::path::PathBuf;
 
 /// A Debian release.
 #[derive(Clone, Copy)]
@@ -38,9 +41,14 @@ struct Binary {
 }
 
 impl Package {
-    /// Takes both binaries from `directory`. Without one, uses this binary and the `e2d` next to it or in `PATH`.
-    pub(crate) fn assemble(directory: Option<&Utf8Path>, architecture: Architecture) -> Result<Self, Failure> {
-        let find = |name| Binary::inspect(name, locate(name, directory)?, architecture);
+    /// Takes both binaries from `directory`, or else the installed ones. Errors start with `needed_by`.
+    pub(crate) fn assemble(
+        directory: Option<&Utf8Path>,
+        architecture: Architecture,
+        needed_by: &str,
+    ) -> Result<Self, Failure> {
+        let source = Source::select(directory, architecture, needed_by)?;
+        let find = |name| Binary::inspect(name, &source);
         let binaries = [find("control-plane")?, find("e2d")?];
         let (sha256, size) = archive(&binaries, io::sink()).map_err(Failure::failed)?;
         Ok(Self { sha256, size, binaries })
@@ -70,37 +78,20 @@ impl Package {
 }
 
 impl Binary {
-    fn inspect(name: &'static str, path: Utf8PathBuf, wanted: Architecture) -> Result<Self, Failure> {
+    fn inspect(name: &'static str, source: &Source<'_>) -> Result<Self, Failure> {
+        let path = source.locate(name)?;
         let mut head = Vec::new();
         let file = fs_err::File::open(&path);
         file.and_then(|file| file.take(elf::HEAD_BYTES).read_to_end(&mut head)).map_err(Failure::failed)?;
+
+        let wanted = source.architecture;
         let problem = match elf::architecture(&head) {
             Some(found) if found == wanted => return Ok(Self { name, path, glibc: elf::glibc_minor(&head) }),
             Some(found) => format!("{path} is built for {found}, but the machines are {wanted}"),
             None => format!("{path} is not a Linux binary for {wanted}"),
         };
-        let hint = format!("pass --package with a directory of {wanted} binaries, or change `instance_type`");
-        Err(refused(Code::PackageIncompatible, problem, &hint))
+        Err(source.refuse(Code::PackageIncompatible, &problem))
     }
-}
-
-pub(crate) fn locate(name: &str, directory: Option<&Utf8Path>) -> Result<Utf8PathBuf, Failure> {
-    let own = std::env::current_exe().map_err(Failure::failed)?;
-    let candidates: Vec<PathBuf> = match directory {
-        Some(directory) => vec![directory.join(name).into()],
-        None if name == "control-plane" => vec![own],
-        None => {
-            let path = std::env::var_os("PATH").unwrap_or_default();
-            let installed = std::env::split_paths(&path).map(|directory| directory.join(name));
-            std::iter::once(own.with_file_name(name)).chain(installed).collect()
-        }
-    };
-    let found = candidates.into_iter().filter(|path| path.is_file()).find_map(|path| path.try_into().ok());
-    found.ok_or_else(|| {
-        let searched = directory.map_or("this binary's directory or PATH", Utf8Path::as_str);
-        let hint = "install both e2d and control-plane, or pass --package with a directory that has both";
-        refused(Code::PackageNotFound, format!("cannot find {name} in {searched}"), hint)
-    })
 }
 
 fn refused(code: Code, message: String, hint: &str) -> Failure {

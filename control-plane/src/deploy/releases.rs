@@ -1,4 +1,4 @@
-//! The downloads of Kubernetes releases that have no pin.
+//! The downloads of Kubernetes releases that have no pin, or that come from a mirror.
 //!
 //! `up` reads each published checksum once and records it in Parameter Store. Later runs use the record, so they need
 //! no access to the download site, and a file that changes there fails verification on the instances.
@@ -10,7 +10,9 @@ use crate::deploy::deployed::Target;
 use anyhow::{Context as _, Result};
 use control_plane_aws::Aws;
 use control_plane_stack::Config;
-use control_plane_stack::components::{Architecture, Download, KUBERNETES_SITE, Role, kubernetes_url, unpinned};
+use control_plane_stack::components::{
+    Architecture, Download, KUBERNETES_SITE, Role, kubernetes_url, not_overridden, override_key, unpinned,
+};
 use e2d_terminal::exit::Exit;
 use futures_util::future::try_join_all;
 use std::collections::BTreeMap;
@@ -18,43 +20,84 @@ use std::collections::BTreeMap;
 /// Replaces [`KUBERNETES_SITE`], both for the checksums and in the URLs that instances download from.
 const MIRROR_VARIABLE: &str = "CONTROL_PLANE_KUBERNETES_MIRROR";
 
+/// The versions whose amd64 pins take precedence over the mirror. Never add one: clusters that ran a version before it
+/// was pinned may be unable to reach any other site.
+const NEVER_MIRRORED: [&str; 8] = ["1.34.3", "1.34.4", "1.34.11", "1.35.4", "1.35.8", "1.36.3", "1.36.4", "1.37.1"];
+
 /// Downloads by component name.
 type Downloads = BTreeMap<String, Download>;
 
-/// The Kubernetes binaries of a version that have neither a pin nor an override.
+/// The Kubernetes binaries of a version and an architecture that are recorded or were looked up.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Resolved {
+    pub(crate) architecture: Architecture,
     pub(crate) downloads: Downloads,
     /// Whether [`record`] has nothing to store.
     pub(crate) is_recorded: bool,
 }
 
 /// Looks up the downloads in the cluster's record, and the rest on the download site. Changes nothing.
-pub(crate) async fn downloads(target: &Target, version: &str, architecture: Architecture) -> Result<Resolved> {
-    let mut missing = unpinned(version, architecture, Role::Controller, &target.cluster.downloads);
+pub(crate) async fn downloads(
+    target: &Target,
+    version: &str,
+    architecture: Architecture,
+    role: Role,
+) -> Result<Resolved> {
+    let overrides = &target.cluster.downloads;
+    let recordable = mirrorable(version, architecture, role, overrides);
     let mut downloads = Downloads::new();
-    if !missing.is_empty() {
+    if !recordable.is_empty() {
         downloads = read_record(target, version, architecture).await?;
-        downloads.retain(|name, _| missing.contains(&name.as_str()));
-        missing.retain(|name| !downloads.contains_key(*name));
+        downloads.retain(|name, _| recordable.contains(&name.as_str()));
     }
+
+    let mut missing = to_look_up(version, architecture, role, overrides);
+    missing.retain(|name| !downloads.contains_key(*name));
     let is_recorded = missing.is_empty();
     if !is_recorded {
         downloads.extend(published(&target.aws, version, architecture, &missing).await?);
     }
-    Ok(Resolved { downloads, is_recorded })
+    Ok(Resolved { architecture, downloads, is_recorded })
+}
+
+/// Lists the binaries whose checksums have to be read from the download site or its mirror, unless they are recorded.
+pub(crate) fn to_look_up(
+    version: &str,
+    architecture: Architecture,
+    role: Role,
+    overrides: &Downloads,
+) -> Vec<&'static str> {
+    if mirror().is_some() {
+        mirrorable(version, architecture, role, overrides)
+    } else {
+        unpinned(version, architecture, role, overrides)
+    }
+}
+
+/// Lists the binaries that come from the record or the mirror, if there is one.
+fn mirrorable(version: &str, architecture: Architecture, role: Role, overrides: &Downloads) -> Vec<&'static str> {
+    if architecture == Architecture::Amd64 && NEVER_MIRRORED.contains(&version) {
+        return Vec::new();
+    }
+    not_overridden(architecture, role, overrides)
+}
+
+fn mirror() -> Option<String> {
+    std::env::var(MIRROR_VARIABLE).ok().filter(|mirror| !mirror.is_empty())
+}
+
+/// Returns the downloads as overrides that apply to one architecture.
+pub(crate) fn as_overrides(architecture: Architecture, downloads: &Downloads) -> Downloads {
+    downloads.iter().map(|(name, download)| (override_key(architecture, name), download.clone())).collect()
 }
 
 /// Adds the downloads to the cluster's record.
-pub(crate) async fn record(
-    target: &Target,
-    version: &str,
-    architecture: Architecture,
-    resolved: &Resolved,
-) -> Result<()> {
+pub(crate) async fn record(target: &Target, version: &str, resolved: &Resolved) -> Result<()> {
     if resolved.is_recorded {
         return Ok(());
     }
+
+    let architecture = resolved.architecture;
     let mut all = read_record(target, version, architecture).await?;
     all.extend(resolved.downloads.clone());
     Ok(target.aws.set_parameter(&parameter(target, version, architecture), &serde_json::to_string(&all)?).await?)
@@ -67,16 +110,18 @@ pub(crate) async fn published(
     architecture: Architecture,
     names: &[&str],
 ) -> Result<Downloads> {
-    let mirror = std::env::var(MIRROR_VARIABLE).ok().filter(|mirror| !mirror.is_empty());
+    let mirror = mirror();
     published_on(aws, site(mirror.as_deref())?, version, architecture, names).await
 }
 
 /// Gives the unpinned Kubernetes binaries a checksum of zeros, for templates that are rendered offline.
 pub(crate) fn add_placeholders(config: &mut Config) {
-    let (version, architecture) = (&config.kubernetes_version, Architecture::default());
-    for name in unpinned(version, architecture, Role::Controller, &config.downloads) {
-        let url = kubernetes_url(KUBERNETES_SITE, version, architecture, name);
-        config.downloads.insert(name.into(), Download { url, sha256: "0".repeat(64) });
+    let version = &config.kubernetes_version;
+    for architecture in [Architecture::Amd64, Architecture::Arm64] {
+        for name in unpinned(version, architecture, Role::Controller, &config.downloads) {
+            let url = kubernetes_url(KUBERNETES_SITE, version, architecture, name);
+            config.downloads.insert(override_key(architecture, name), Download { url, sha256: "0".repeat(64) });
+        }
     }
 }
 

@@ -17,6 +17,7 @@ mod observe;
 mod origin;
 mod parameter_tags;
 mod plan;
+mod platforms;
 mod preflight;
 mod preview;
 mod ready;

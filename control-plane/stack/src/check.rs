@@ -67,7 +67,9 @@ impl Features {
         }
 
         self.check_customization(&config.names)?;
-        for device in self.root_devices.values() {
+        ids("image", "ami-", self.other_image.iter().map(|image| &image.id))?;
+        let other_device = self.other_image.iter().map(|image| &image.root_device);
+        for device in self.root_devices.values().chain(other_device) {
             require(is_word(device, "/"), "root_device", device, "a device name")?;
         }
 

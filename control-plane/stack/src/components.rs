@@ -1,5 +1,10 @@
 //! The third-party binaries of a machine: pinned downloads, and the cluster file's overrides.
 
+mod overrides;
+
+pub(crate) use overrides::check_not_shared;
+pub use overrides::{check_override_urls, override_key};
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -22,7 +27,7 @@ pub enum Architecture {
     /// x86-64.
     #[default]
     Amd64,
-    /// 64-bit Arm. It has no pinned downloads.
+    /// 64-bit Arm.
     Arm64,
 }
 
@@ -65,7 +70,7 @@ pub struct Component {
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
     /// An override names no component.
-    #[error("`downloads` has the unknown component {0:?}; use one of: {all}", all = names(Role::Controller).join(", "))]
+    #[error("`downloads` has the unknown component {0:?}; use NAME, amd64/NAME or arm64/NAME with one of: {all}", all = names(Role::Controller).join(", "))]
     Unknown(String),
     /// An override has an invalid URL. It is not shown, because it may hold credentials.
     #[error("`downloads.{0}.url` must be an https, http, s3 or file URL without credentials, spaces or a query")]
@@ -76,9 +81,9 @@ pub enum Error {
     /// Components have neither a pin nor an override.
     #[error(
         "no pinned download of {} for Kubernetes {version} on {architecture}; give the URL and SHA-256 of each in \
-         `downloads`. Pins exist only for an amd64 `instance_type`, and for Kubernetes {}",
+         `downloads`. Pins exist for Kubernetes {}",
         .missing.join(", "),
-        pinned_versions().join(", ")
+        pinned_versions(*architecture).join(", ")
     )]
     NotPinned { missing: Vec<&'static str>, version: String, architecture: Architecture },
 }
@@ -93,7 +98,10 @@ pub fn resolve(
     overrides.iter().try_for_each(|(name, download)| check(name, download))?;
     let (mut found, mut missing) = (Vec::new(), Vec::new());
     for name in names(role) {
-        match overrides.get(name).cloned().or_else(|| pinned(name, kubernetes_version, architecture)) {
+        match overrides::find(overrides, architecture, name)
+            .cloned()
+            .or_else(|| pinned(name, kubernetes_version, architecture))
+        {
             Some(download) => found.push(Component { name, download }),
             None => missing.push(name),
         }
@@ -114,10 +122,20 @@ pub fn unpinned(
     role: Role,
     overrides: &BTreeMap<String, Download>,
 ) -> Vec<&'static str> {
-    let binaries = names(role).into_iter().filter(|name| name.starts_with("kube"));
+    let mut binaries = not_overridden(architecture, role, overrides);
+    binaries.retain(|name| pinned(name, kubernetes_version, architecture).is_none());
     binaries
-        .filter(|name| !overrides.contains_key(*name) && pinned(name, kubernetes_version, architecture).is_none())
-        .collect()
+}
+
+/// Returns a role's Kubernetes binaries that have no override.
+#[must_use]
+pub fn not_overridden(
+    architecture: Architecture,
+    role: Role,
+    overrides: &BTreeMap<String, Download>,
+) -> Vec<&'static str> {
+    let binaries = names(role).into_iter().filter(|name| name.starts_with("kube"));
+    binaries.filter(|name| overrides::find(overrides, architecture, name).is_none()).collect()
 }
 
 /// Returns the URL of a Kubernetes binary on [`KUBERNETES_SITE`] or a mirror of it.
@@ -138,17 +156,17 @@ fn names(role: Role) -> Vec<&'static str> {
     [if role == Role::Controller { CONTROLLER_ONLY } else { &[] }, EVERY_NODE].concat()
 }
 
-fn pins(name: &str) -> impl Iterator<Item = Download> {
-    PINS.lines().filter_map(move |line| {
+fn pins(name: &str, architecture: Architecture) -> impl Iterator<Item = Download> {
+    let architecture = architecture.to_string();
+    let lines = PINS.lines().filter(move |line| line.contains(&architecture));
+    lines.filter_map(move |line| {
         let (sha256, url) = line.strip_prefix(name)?.strip_prefix(' ')?.split_once(' ')?;
         Some(Download { url: url.into(), sha256: sha256.into() })
     })
 }
 
 fn pinned(name: &str, kubernetes_version: &str, architecture: Architecture) -> Option<Download> {
-    pins(name)
-        .filter(|_| architecture == Architecture::Amd64)
-        .find(|pin| release(pin).is_none_or(|version| version == kubernetes_version))
+    pins(name, architecture).find(|pin| release(pin).is_none_or(|version| version == kubernetes_version))
 }
 
 /// The version of a Kubernetes binary; `None` for other components.
@@ -156,12 +174,12 @@ fn release(pin: &Download) -> Option<&str> {
     pin.url.strip_prefix(KUBERNETES_SITE)?.strip_prefix("/release/v")?.split('/').next()
 }
 
-fn pinned_versions() -> Vec<String> {
-    pins("kubelet").filter_map(|pin| release(&pin).map(String::from)).collect()
+fn pinned_versions(architecture: Architecture) -> Vec<String> {
+    pins("kubelet", architecture).filter_map(|pin| release(&pin).map(String::from)).collect()
 }
 
 fn check(name: &str, Download { url, sha256 }: &Download) -> Result<(), Error> {
-    if !names(Role::Controller).contains(&name) {
+    if !names(Role::Controller).contains(&overrides::component(name)) {
         return Err(Error::Unknown(name.into()));
     }
     let (scheme, rest) = url.split_once("://").unwrap_or_default();
@@ -186,7 +204,7 @@ mod tests {
 
     #[test]
     fn every_supported_minor_has_a_complete_set_of_pins() {
-        let versions = pinned_versions();
+        let versions = pinned_versions(Architecture::Amd64);
         for minor in ["1.34.", "1.35.", "1.36.", "1.37."] {
             assert!(versions.iter().any(|version| version.starts_with(minor)), "{minor}");
         }
@@ -202,6 +220,19 @@ mod tests {
     }
 
     #[test]
+    fn both_architectures_pin_the_same_releases() {
+        let newest = pinned_versions(Architecture::Amd64).pop().unwrap();
+        for name in names(Role::Controller) {
+            let amd64 = pinned(name, &newest, Architecture::Amd64).unwrap();
+            let arm64 = pinned(name, &newest, Architecture::Arm64).unwrap();
+
+            check(name, &arm64).unwrap();
+            assert_eq!(arm64.url, amd64.url.replace("amd64", "arm64"));
+            assert_ne!(arm64.sha256, amd64.sha256);
+        }
+    }
+
+    #[test]
     fn other_versions_and_architectures_need_overrides() {
         let error = worker("runc", "https://mirror/runc", &"a".repeat(64)).unwrap_err().to_string();
         assert!(error.starts_with("no pinned download of kubelet for Kubernetes 1.36.99") && error.contains("1.36.3"));
@@ -209,7 +240,7 @@ mod tests {
         let line = format!("\nkubelet {} s3://mirror/kubelet\n", "a".repeat(64));
         assert!(manifest(&Download::default(), &components).contains(&line));
         let arm = resolve("1.36.3", Architecture::Arm64, Role::Worker, &BTreeMap::new());
-        assert!(matches!(arm, Err(Error::NotPinned { missing, .. }) if missing == EVERY_NODE));
+        assert!(matches!(arm, Err(Error::NotPinned { missing, .. }) if missing == ["kubelet"]));
     }
 
     #[test]

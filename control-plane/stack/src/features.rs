@@ -1,7 +1,8 @@
 //! The optional parts of a cluster stack. The comments on deserialized types become the cluster file reference.
 
+use crate::components::Download;
 use crate::error::require;
-use crate::{Error, Names, Subnet};
+use crate::{Error, Image, InstanceArchitectures, Names, Subnet};
 use ipnet::IpNet;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -12,6 +13,11 @@ use std::collections::{BTreeMap, BTreeSet};
 #[non_exhaustive]
 pub struct Features {
     pub node_groups: Vec<NodeGroup>,
+    pub architectures: InstanceArchitectures,
+    /// The default AMI of the node groups whose architecture is not the controllers'.
+    pub other_image: Option<Image>,
+    /// The package that those node groups install.
+    pub other_package: Option<Download>,
     /// Root device names of the node groups' own AMIs, by AMI ID. The default is that of the controllers' AMI.
     pub root_devices: BTreeMap<String, String>,
     /// The node groups whose own IAM role is deployed.
@@ -67,7 +73,7 @@ pub struct BackupReplica {
 pub struct NodeGroup {
     /// Group name: a DNS label of at most 32 characters. Renaming a group replaces it.
     pub name: String,
-    /// EC2 instance types, in order of preference. They need the controllers' CPU architecture, and should be of equal
+    /// EC2 instance types, in order of preference. They must share a CPU architecture, and should be of equal
     /// size, because the cluster autoscaler plans with the first.
     #[serde(default = "default_instance_types")]
     pub instance_types: Vec<String>,
@@ -92,7 +98,7 @@ pub struct NodeGroup {
     /// Size in GiB of a worker's root volume, which holds its images and ephemeral storage.
     #[serde(default = "default_rootfs_size_gb")]
     pub rootfs_size_gb: u32,
-    /// AMI ID of the workers. It needs the controllers' CPU architecture. Defaults to the controllers' AMI.
+    /// AMI ID of the workers. Defaults to the controllers' AMI, or to its counterpart for the group's CPU architecture.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ami_id: Option<String>,
     /// Kernel parameters, such as `vm.max_map_count: 262144`. A worker whose kernel rejects one does not join.

@@ -4,6 +4,7 @@
 //! They refer to each other only through [`Names`], so all three render before anything exists. With web identity there
 //! is a fourth, [`issuer_template`], which also outlives the cluster. Its DNS name is one of the cluster's [`Features`].
 
+mod architectures;
 mod check;
 pub mod components;
 mod config;
@@ -24,6 +25,7 @@ mod tags;
 mod template;
 pub mod user_data;
 
+pub use architectures::{InstanceArchitectures, OTHER_IMAGE_OUTPUT};
 pub use config::Config;
 pub use error::Error;
 pub use facts::{Facts, Image, Subnet};

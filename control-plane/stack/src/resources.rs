@@ -13,6 +13,7 @@ mod load_balancer;
 mod login_roles;
 pub(crate) mod node_groups;
 mod oidc_provider;
+mod platform;
 mod security_groups;
 mod termination;
 

@@ -53,6 +53,16 @@ fn missing_and_foreign_binaries_are_refused() {
 }
 
 #[test]
+fn the_arm64_installer_has_arm64_binaries_and_downloads() {
+    let project = project();
+    project.check(r"mkdir arm64; { head -c 18 e2d; printf '\267\0'; } | tee arm64/e2d >arm64/control-plane", 0);
+
+    project.run("installer out --package . --arm64", 0);
+    project.check("tar xf out/package.tar; cmp arm64/e2d usr/bin/e2d", 0);
+    project.check("test $(grep -c arm64 out/components) = 11; ! grep amd64 out/components", 0);
+}
+
+#[test]
 fn e2d_gets_aws_settings_only_with_the_aws_flags() {
     let project = project();
     project.run("secrets secrets", 0);

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use std::io::{Read as _, Write as _};
 use std::net::{SocketAddr, TcpStream};
 
-/// The only image in the region.
+/// Debian 13 for amd64.
 pub(crate) const AMI: &str = "ami-12c6146b";
 pub(crate) const DEBIAN_12_AMIS: [&str; 2] = ["ami-0000c001", "ami-0000c002"];
 
@@ -22,12 +22,18 @@ pub(crate) struct Moto {
 }
 
 impl Moto {
-    /// Starts a server with one bucket, and three images that are listed like Debian's.
+    /// Starts a server with one bucket, and four images that are listed like Debian's.
     pub(crate) fn start(scratch: &Scratch) -> Result<(Self, Process)> {
-        let listed = [(AMI, "13-amd64-1"), (DEBIAN_12_AMIS[0], "12-amd64-1"), (DEBIAN_12_AMIS[1], "12-amd64-2")];
+        let listed = [
+            (AMI, "13-amd64-1"),
+            (DEBIAN_12_AMIS[0], "12-amd64-1"),
+            (DEBIAN_12_AMIS[1], "12-amd64-2"),
+            ("ami-0000a001", "13-arm64-1"),
+        ];
         let listed = listed.map(|(id, name)| json!({
             "ami_id": id, "name": format!("debian-{name}"), "owner_id": "136693071363", "public": true, "state": "available",
-            "architecture": "x86_64", "virtualization_type": "hvm", "root_device_type": "ebs", "root_device_name": "/dev/xvda",
+            "architecture": if name.contains("arm64") { "arm64" } else { "x86_64" },
+            "virtualization_type": "hvm", "root_device_type": "ebs", "root_device_name": "/dev/xvda",
         }));
         let images = scratch.path().join("images.json");
         fs_err::write(&images, json!(listed).to_string())?;

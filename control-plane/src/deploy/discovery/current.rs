@@ -2,10 +2,10 @@
 
 use crate::deploy::deployed::Target;
 use anyhow::{Context as _, Result};
-use control_plane_stack::{Scheme, is_node_group};
+use control_plane_stack::{OTHER_IMAGE_OUTPUT, Scheme, is_node_group};
 use serde::Deserialize as _;
 use serde_json::Value;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// What a deployed stack uses. The default describes a cluster that does not exist yet.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -13,6 +13,10 @@ pub(crate) struct Current {
     pub(crate) controller_type: Option<String>,
     /// The instance types of all node groups.
     pub(crate) worker_types: BTreeSet<String>,
+    /// The first instance type of each node group, by the name of its Auto Scaling group.
+    pub(crate) preferred_types: BTreeMap<String, String>,
+    /// The default AMI of the node groups whose architecture is not the controllers'.
+    pub(crate) other_image: Option<String>,
     pub(crate) worker_subnets: BTreeSet<String>,
     pub(crate) load_balancer_scheme: Option<Scheme>,
     pub(crate) load_balancer_subnets: BTreeSet<String>,
@@ -34,7 +38,9 @@ impl Current {
     /// Extracts the instance types, subnets and DNS records in use from a deployed CloudFormation template. Only
     /// literal values count: references to other resources are ignored.
     fn parse(template: &Value) -> Self {
-        let mut current = Self::default();
+        let other_image = text(&template["Outputs"][OTHER_IMAGE_OUTPUT]["Value"]);
+        let mut current = Self { other_image, ..Self::default() };
+
         for (id, resource) in template["Resources"].as_object().into_iter().flatten() {
             let properties = &resource["Properties"];
 
@@ -48,8 +54,10 @@ impl Current {
                     }
                 }
                 "AWS::AutoScaling::AutoScalingGroup" if is_node_group(id) => {
-                    let overrides = items(&properties["MixedInstancesPolicy"]["LaunchTemplate"]["Overrides"]);
-                    current.worker_types.extend(overrides.filter_map(|one| text(&one["InstanceType"])));
+                    let overrides = &properties["MixedInstancesPolicy"]["LaunchTemplate"]["Overrides"];
+                    let name = text(&properties["AutoScalingGroupName"]);
+                    current.preferred_types.extend(name.zip(text(&overrides[0]["InstanceType"])));
+                    current.worker_types.extend(items(overrides).filter_map(|one| text(&one["InstanceType"])));
                     current.worker_subnets.extend(items(&properties["VPCZoneIdentifier"]).filter_map(text));
                 }
                 "AWS::ElasticLoadBalancingV2::LoadBalancer" if properties["Type"] != "network" => {
@@ -111,6 +119,8 @@ mod tests {
         let expected = Current {
             controller_type: Some("m5.large".into()),
             worker_types: ["c5.large".into(), "c6i.large".into()].into(),
+            preferred_types: [(config.names.node_group("a"), "c5.large".into())].into(),
+            other_image: None,
             worker_subnets: subnets.clone(),
             load_balancer_scheme: Some(Scheme::Internal),
             load_balancer_subnets: subnets,

@@ -1,10 +1,12 @@
-//! Chooses the controllers' AMI: the configured one, a baked one found by name, or stock Debian. Checks those of node groups.
+//! Chooses an architecture's AMI: the configured one, a baked one found by name, or stock Debian. Checks those of node groups.
 
+use super::architectures::ec2_name;
 use crate::code::Code;
 use crate::deploy::deployed::Target;
 use crate::deploy::package::Debian;
 use anyhow::Result;
 use control_plane_aws::Image;
+use control_plane_stack::InstanceArchitectures;
 use control_plane_stack::components::Architecture;
 use e2d_terminal::exit::Exit;
 
@@ -17,40 +19,31 @@ const DEFAULT_SEARCH: (&str, &str) = ("self", "ivy-kubernetes");
 
 pub(crate) struct Choice {
     pub(crate) image: Image,
+    pub(crate) architecture: Architecture,
     /// The release, if this is a stock Debian image.
     pub(crate) stock: Option<Debian>,
-}
-
-/// Returns the CPU architecture of the controllers' instance type.
-pub(crate) async fn architecture(target: &Target) -> Result<Architecture> {
-    let instance_type = &target.cluster.instance_type;
-    let supported = target.aws.architectures(instance_type).await?;
-    let is_supported = |architecture: &Architecture| supported.iter().any(|name| name == ec2_name(*architecture));
-    [Architecture::Amd64, Architecture::Arm64].into_iter().find(is_supported).ok_or_else(|| {
-        let message = format!("instance_type {instance_type} is not available in {}", target.names.region);
-        let error = Code::InstanceTypeUnavailable.error(message).exit(Exit::BadConfiguration);
-        error.hint("choose one from `aws ec2 describe-instance-type-offerings`").into()
-    })
 }
 
 /// Chooses the AMI. The candidates are `ami_id` if it is set, or else the images that match `ami_owner` and
 /// `ami_name_prefix`. If those have their defaults, stock Debian is the fallback in the commercial partition.
 ///
-/// `current` is the ID of the deployed AMI. It is kept while it is a candidate, unless `update` is set. Otherwise, the
-/// newest image of the first search with results wins.
+/// `current` has the IDs of the deployed AMIs, at most one for each architecture. Such an AMI is kept while it is a
+/// candidate, unless `update` is set. Otherwise, the newest image of the first search with results wins.
+/// If there is none, the error recommends setting `field`.
 pub(crate) async fn find(
     target: &Target,
     architecture: Architecture,
-    current: Option<&str>,
+    field: &str,
+    current: &[&str],
     update: bool,
 ) -> Result<Choice> {
     let Target { aws, file, names, .. } = target;
-    let deployed = match current {
-        Some(id) => aws.images(None, &[("image-id", id)]).await?,
-        None => Vec::new(),
-    };
+    let mut deployed = Vec::new();
+    for id in current {
+        deployed.extend(aws.images(None, &[("image-id", id)]).await?);
+    }
     // A cluster on stock Debian stays on its release, even with `update`. Any other gets the newest release.
-    let Debian { version, .. } = deployed.first().and_then(release).unwrap_or(RELEASES[0]);
+    let Debian { version, .. } = deployed.iter().find_map(release).unwrap_or(RELEASES[0]);
 
     let custom_pattern = format!("{}*", file.ami_name_prefix);
     let debian_pattern = format!("debian-{version}-{architecture}-*");
@@ -69,27 +62,29 @@ pub(crate) async fn find(
         results.push(aws.images(owner, &[(key, value), ("architecture", ec2_name(architecture))]).await?);
     }
 
-    let preferred = if update { None } else { current };
+    let preferred = if update { &[] } else { current };
     let Some(image) = choose(&results, preferred) else {
         let wanted: Vec<&str> = searches.iter().map(|(.., value)| value.as_str()).collect();
         let message = format!("no available {architecture} AMI in {} matches {}", names.region, wanted.join(" or "));
-        let hint = "set `ami_id` to a Debian image for `instance_type`, or fix `ami_owner` and `ami_name_prefix`";
+        let hint =
+            format!("set `{field}` to a Debian image for {architecture}, or fix `ami_owner` and `ami_name_prefix`");
         return Err(Code::ImageNotFound.error(message).hint(hint).exit(Exit::BadConfiguration).into());
     };
-    Ok(Choice { stock: release(image), image: image.clone() })
+    Ok(Choice { stock: release(image), image: image.clone(), architecture })
 }
 
 /// Looks up the `ami_id` of each node group that has one.
-pub(crate) async fn node_group_images(target: &Target, architecture: Architecture) -> Result<Vec<Choice>> {
+pub(crate) async fn node_group_images(target: &Target, architectures: &InstanceArchitectures) -> Result<Vec<Choice>> {
     let mut choices = Vec::new();
     for group in &target.cluster.node_groups {
         let Some(id) = group.ami_id.as_deref() else { continue };
 
+        let architecture = architectures.of_group(group);
         let filters = [("image-id", id), ("architecture", ec2_name(architecture))];
         if let Some(image) = target.aws.images(None, &filters).await?.pop()
             && !image.root_device.is_empty()
         {
-            choices.push(Choice { stock: release(&image), image });
+            choices.push(Choice { stock: release(&image), image, architecture });
             continue;
         }
 
@@ -97,7 +92,10 @@ pub(crate) async fn node_group_images(target: &Target, architecture: Architectur
         let problem = if target.aws.images(None, &[("image-id", id)]).await?.is_empty() {
             format!("is not available to this account in {region}")
         } else {
-            format!("must have a root device and the controllers' architecture, {}", ec2_name(architecture))
+            format!(
+                "must have a root device and the architecture of the group's instance types, {}",
+                ec2_name(architecture)
+            )
         };
         let error = Code::ImageNotFound.error(format!("node_groups[{}].ami_id {id} {problem}", group.name));
         let hint = format!("check it with `aws ec2 describe-images --region {region} --image-ids {id}`");
@@ -112,17 +110,9 @@ fn release(image: &Image) -> Option<Debian> {
 }
 
 /// Returns the current image, or else the newest one of the first search with results.
-fn choose<'a>(results: &'a [Vec<Image>], current: Option<&str>) -> Option<&'a Image> {
-    let kept = results.iter().flatten().find(|image| Some(image.id.as_str()) == current);
+fn choose<'a>(results: &'a [Vec<Image>], current: &[&str]) -> Option<&'a Image> {
+    let kept = results.iter().flatten().find(|image| current.contains(&image.id.as_str()));
     kept.or_else(|| results.iter().find_map(|images| images.iter().max_by_key(|image| (&image.created, &image.id))))
-}
-
-/// Returns the name by which EC2 knows an architecture.
-pub(crate) fn ec2_name(architecture: Architecture) -> &'static str {
-    match architecture {
-        Architecture::Amd64 => "x86_64",
-        Architecture::Arm64 => "arm64",
-    }
 }
 
 #[cfg(test)]
@@ -135,7 +125,7 @@ mod tests {
         let image = |id: &str, created: &str| Image { id: id.into(), created: created.into(), ..Image::default() };
         let results = [vec![], vec![image("new", "2025"), image("old", "2024")], vec![image("stock", "2026")]];
         for (current, expected) in [(None, "new"), (Some("old"), "old"), (Some("stock"), "stock"), (Some("x"), "new")] {
-            assert_eq!(choose(&results, current).unwrap().id, expected);
+            assert_eq!(choose(&results, current.as_slice()).unwrap().id, expected);
         }
     }
 

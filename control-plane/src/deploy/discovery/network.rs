@@ -23,7 +23,7 @@ pub(crate) struct Network {
     pub(crate) prefix_lists: Vec<String>,
     pub(crate) prefix_list_cidrs: Vec<IpNet>,
     /// Read only for a cluster with node groups.
-    pub(super) current: Current,
+    pub(crate) current: Current,
 }
 
 impl Network {

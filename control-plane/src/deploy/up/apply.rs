@@ -4,6 +4,7 @@ use super::desired::{Desired, Request, object_key};
 use super::min_sizes::{self, MinSizes};
 use super::observe::Survey;
 use super::plan::Action;
+use super::platforms::Artifact;
 use super::preview::describe;
 use super::{issuer, origin, parameter_tags, replica};
 use crate::code::Code;
@@ -72,9 +73,12 @@ pub(super) async fn apply(request: &Request, survey: &Survey, lock: Option<&Lock
 
         Action::RecordRelease => {
             let version = &request.config.kubernetes_version;
-            releases::record(target, version, request.architecture, &desired.release).await
+            for release in &desired.releases {
+                releases::record(target, version, release).await?;
+            }
+            Ok(())
         }
-        Action::UploadPackage => Box::pin(upload_package(request)).await,
+        Action::UploadPackage => Box::pin(upload_packages(request)).await,
         Action::UploadSettings => Box::pin(upload_settings(target, desired)).await,
 
         Action::ResetRecord => lock()?.update(Record::reset).await,
@@ -131,12 +135,17 @@ async fn create_secrets(target: &Target) -> Result<()> {
     Ok(())
 }
 
-async fn upload_package(request: &Request) -> Result<()> {
-    let file = tempfile::NamedTempFile::new()?;
-    let (package, path) = (request.package.clone(), Utf8PathBuf::try_from(file.path().to_owned())?);
-    // This thread has to keep renewing the lock.
-    tokio::task::spawn_blocking(move || package.write(&path)).await?.map_err(Reported)?;
-    Ok(request.target.aws.upload_file(&request.target.bucket(), &request.package_key(), file.path()).await?)
+async fn upload_packages(Request { target, artifacts, .. }: &Request) -> Result<()> {
+    for Artifact { package, key, .. } in artifacts {
+        let file = tempfile::NamedTempFile::new()?;
+        let path = Utf8PathBuf::try_from(file.path().to_owned())?;
+        let package = package.clone();
+
+        // This thread has to keep renewing the lock.
+        tokio::task::spawn_blocking(move || package.write(&path)).await?.map_err(Reported)?;
+        target.aws.upload_file(&target.bucket(), key, file.path()).await?;
+    }
+    Ok(())
 }
 
 async fn upload_settings(target: &Target, desired: &Desired) -> Result<()> {

@@ -1,20 +1,19 @@
 //! The inputs of `plan` and `up`, and the templates rendered from them.
 
 use super::origin::{self, Origin};
+use super::platforms::{self, Artifact, Selection};
 use crate::cluster::versions;
 use crate::code::Code;
 use crate::deploy::cloudformation::{Layer, StackClient};
 use crate::deploy::deployed::Target;
 use crate::deploy::discovery::{self, Network};
 use crate::deploy::outputs;
-use crate::deploy::package::Package;
 use crate::deploy::releases::{self, Resolved};
-use crate::error::Reported;
 use anyhow::Result;
 use camino::Utf8PathBuf;
-use control_plane_stack::components::{Architecture, Download};
 use control_plane_stack::{
-    Config, Facts, Features, Image, Names, Outputs, Subnet, cluster_template_with, controller_subnets, worker_subnets,
+    Config, Facts, Features, InstanceArchitectures, Names, Outputs, Subnet, cluster_template_with, controller_subnets,
+    worker_subnets,
 };
 use e2d_terminal::exit::Exit;
 use std::collections::{BTreeMap, BTreeSet};
@@ -39,8 +38,8 @@ pub(crate) struct Request {
     pub(crate) target: Target,
     pub(crate) options: Options,
     pub(super) config: Config,
-    pub(super) package: Package,
-    pub(super) architecture: Architecture,
+    pub(super) artifacts: Vec<Artifact>,
+    pub(super) architectures: InstanceArchitectures,
     pub(super) replica: Option<Target>,
     pub(super) origin: Option<Origin>,
 }
@@ -49,10 +48,11 @@ pub(crate) struct Request {
 pub(super) struct Desired {
     pub(super) facts: Facts,
     pub(super) features: Features,
-    pub(super) release: Resolved,
+    /// One for each architecture.
+    pub(super) releases: Vec<Resolved>,
     /// The scripts that the user data downloads, by URL.
     pub(super) settings: BTreeMap<String, String>,
-    pub(super) image_name: String,
+    pub(super) image_labels: Vec<String>,
     pub(super) subnets: Vec<Subnet>,
     /// IDs of subnets without a default route.
     pub(super) isolated: BTreeSet<String>,
@@ -97,10 +97,10 @@ impl Request {
             return Err(Code::VersionUntested.error(message).hint(hint).exit(Exit::BadConfiguration).into());
         }
 
-        let architecture = discovery::architecture(&target).await?;
-        let package = Package::assemble(options.package.as_deref(), architecture).map_err(Reported)?;
+        let architectures = Box::pin(discovery::architectures(&target)).await?;
+        let artifacts = platforms::assemble(&target, &architectures, options.package.as_deref())?;
         let replica = Box::pin(target.replica()).await;
-        Ok(Self { target, options, config, package, architecture, replica, origin })
+        Ok(Self { target, options, config, artifacts, architectures, replica, origin })
     }
 
     /// Returns the service account issuers of the cluster that this one was restored from.
@@ -112,18 +112,19 @@ impl Request {
         StackClient::new(&self.target, layer, self.options.timeout)
     }
 
-    pub(super) fn package_key(&self) -> String {
-        format!("{}package-{}.tar", self.target.names.artifact_prefix(), self.package.sha256)
-    }
-
     /// Looks up the Kubernetes release, the network, the AMI and the DNS zones, and renders the backups, key and
     /// cluster templates from them. `current` has the outputs of the deployed stack, whose choices are kept where
     /// possible.
     pub(super) async fn render(&self, current: Option<&Outputs>, mut features: Features) -> Result<Desired> {
-        let Self { target, options, package, architecture, .. } = self;
-        let release = Box::pin(releases::downloads(target, &self.config.kubernetes_version, *architecture)).await?;
+        let target = &self.target;
         let mut config = self.config.clone();
-        config.downloads.extend(release.downloads.clone());
+        let mut releases = Vec::new();
+        for Artifact { platform, .. } in &self.artifacts {
+            let version = &config.kubernetes_version;
+            let release = Box::pin(releases::downloads(target, version, platform.architecture, platform.role)).await?;
+            config.downloads.extend(releases::as_overrides(release.architecture, &release.downloads));
+            releases.push(release);
+        }
 
         // `source` is the backup replica that `--restore-from` named. Ignore it if this cluster's own replica now has
         // its URL, which happens if it was deleted and its name reused.
@@ -135,20 +136,9 @@ impl Request {
         let config = &config;
 
         let network = Network::find(target, current).await?;
-        let current_image = current.map(|outputs| outputs.image_id.as_str());
-        let ami = discovery::image(target, *architecture, current_image, options.update_image).await?;
-        if let Some(release) = ami.stock {
-            package.check_stock_image(release).map_err(Reported)?;
-        }
+        let Selection { image, package, image_labels } =
+            Box::pin(platforms::select(self, current, &network.current, &mut features)).await?;
 
-        for own in Box::pin(discovery::node_group_images(target, *architecture)).await? {
-            if let Some(release) = own.stock {
-                package.check_stock_image(release).map_err(Reported)?;
-            }
-            features.root_devices.insert(own.image.id, own.image.root_device);
-        }
-
-        let url = format!("s3://{}/{}", target.bucket(), self.package_key());
         let facts = Facts {
             account_id: target.account.clone(),
             hosted_zone_id: discovery::hosted_zone(target, &network.vpc_id, current).await?,
@@ -160,8 +150,8 @@ impl Request {
             default_security_groups: network.default_security_groups.clone(),
             prefix_lists: network.prefix_lists.clone(),
             prefix_list_cidrs: network.prefix_list_cidrs.clone(),
-            image: Image { id: ami.image.id, root_device: ami.image.root_device, architecture: *architecture },
-            package: Download { url, sha256: package.sha256.clone() },
+            image,
+            package,
         };
 
         let account = &target.account;
@@ -185,10 +175,10 @@ impl Request {
             .map(|one| one.to_json()),
             unpaused: unpaused.map(|template| template.to_json()),
             features,
-            release,
+            releases,
             subnets: controller_subnets(config, &facts)?,
             isolated: network.placement.isolated,
-            image_name: ami.image.name,
+            image_labels,
             facts,
         })
     }

@@ -68,7 +68,7 @@ impl Survey {
                 && template.as_ref().is_some_and(|template| desired.is_met_by(layer, template));
         }
         observed.min_sizes = plan_min_sizes(&observed, &submitted_template, desired.template(Layer::Controllers));
-        observed.lacks_release = !desired.release.is_recorded;
+        observed.lacks_release = desired.releases.iter().any(|release| !release.is_recorded);
 
         // Boot settings that do not fit into user data are scripts in S3. The diff needs the old and the new ones.
         let mut settings = Box::pin(stored_settings(target, template, &desired)).await?;
@@ -97,10 +97,10 @@ impl Survey {
 
     /// Takes a survey, and refuses a cluster that could not work in this account.
     pub(super) async fn checked(request: &Request) -> Result<Self> {
-        let Request { target, config, architecture, .. } = request;
+        let Request { target, config, .. } = request;
         let survey = Box::pin(Self::take(request)).await?;
         let (Desired { facts, features, .. }, deployed) = (&survey.desired, survey.deployed.as_ref());
-        let mut warnings = Box::pin(preflight::check(target, config, facts, features, *architecture, deployed)).await?;
+        let mut warnings = Box::pin(preflight::check(target, config, facts, features, deployed)).await?;
         warnings.extend(versions::warning(&config.kubernetes_version));
         warnings.extend(certificate_warning(features));
         warnings.extend(label_warning(features));
@@ -239,8 +239,12 @@ async fn read_bucket_contents(request: &Request, observed: &mut Observed) -> Res
     observed.has_bucket = aws.bucket_exists(&observed.bucket, account).await?;
     if observed.has_bucket {
         observed.has_backups = aws.has_objects(&observed.bucket, &names.backup_prefix()).await?;
-        observed.has_package = aws.has_objects(&observed.bucket, &request.package_key()).await?;
         observed.record = request.target.operations().read().await?.record;
+
+        observed.has_package = true;
+        for artifact in &request.artifacts {
+            observed.has_package &= aws.has_objects(&observed.bucket, &artifact.key).await?;
+        }
     }
     Ok(())
 }

@@ -19,6 +19,7 @@ pub(super) struct Observed {
     pub(super) bucket: String,
     pub(super) has_bucket: bool,
     pub(super) has_backups: bool,
+    /// Whether the bucket has the package of every architecture.
     pub(super) has_package: bool,
     /// Whether the bucket lacks settings that did not fit into user data.
     pub(super) lacks_settings: bool,

@@ -15,7 +15,6 @@ use crate::code::Code;
 use crate::deploy::deployed::{Deployed, Target};
 use crate::error::Coded;
 use anyhow::Result;
-use control_plane_stack::components::Architecture;
 use control_plane_stack::{Config, Facts, Features};
 use e2d_terminal::exit::Exit;
 use world::World;
@@ -45,10 +44,9 @@ pub(super) async fn check(
     config: &Config,
     facts: &Facts,
     features: &Features,
-    architecture: Architecture,
     deployed: Option<&Deployed>,
 ) -> Result<Vec<String>> {
-    let world = Box::pin(observe::observe(target, config, facts, features, architecture, deployed)).await?;
+    let world = Box::pin(observe::observe(target, config, facts, features, deployed)).await?;
     Ok(decide(&world)?)
 }
 

@@ -132,7 +132,7 @@ fn report(request: &Request, survey: &Survey, actions: &[Action]) -> Report {
 
 /// Returns the first lines of a plan: a title, then aligned rows that summarize the desired cluster.
 fn heading(request: &Request, desired: &Desired) -> Vec<String> {
-    let Desired { facts, image_name, subnets, isolated, features, .. } = desired;
+    let Desired { facts, image_labels, subnets, isolated, features, .. } = desired;
     let config = &request.config;
 
     let dns_zone = facts.hosted_zone_id.as_deref().unwrap_or("private zone");
@@ -151,7 +151,7 @@ fn heading(request: &Request, desired: &Desired) -> Vec<String> {
         }
     }
 
-    rows.push(("Image", format!("{} ({image_name})", facts.image.id)));
+    rows.extend(image_labels.iter().map(|label| ("Image", label.clone())));
     rows.push(("VPC", facts.vpc_id.clone()));
     for subnet in subnets {
         let remark = match (subnet.public, isolated.contains(&subnet.id)) {
@@ -235,7 +235,9 @@ pub(super) fn describe(request: &Request, action: &Action) -> String {
         Action::CreateSecrets(secrets) => format!("create secrets in {}: {}", names.secrets_path(), secrets.join(", ")),
         Action::CreatePoolKey => format!("store the service pool's key in {}", names.secrets_path()),
         Action::UploadPackage => {
-            format!("upload e2d and control-plane ({} MiB)", request.package.size.div_ceil(1 << 20))
+            let size: u64 = request.artifacts.iter().map(|artifact| artifact.package.size).sum();
+            let scope = if request.artifacts.len() > 1 { " for amd64 and arm64" } else { "" };
+            format!("upload e2d and control-plane{scope} ({} MiB)", size.div_ceil(1 << 20))
         }
         Action::UploadSettings => "upload the settings that do not fit into user data".into(),
         Action::RecordRelease => format!("record the checksums of Kubernetes {}", request.config.kubernetes_version),

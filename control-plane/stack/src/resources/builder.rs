@@ -1,5 +1,6 @@
 //! The cluster template under construction, with its inputs.
 
+use crate::components::Architecture;
 use crate::error::at_most;
 use crate::policy::{Statement, allow, document};
 use crate::template::{Resource, tag_list};
@@ -23,6 +24,10 @@ impl<'a> Builder<'a> {
         let names = &config.names;
         let template = Template::new(format!("Kubernetes control plane {} in {}", names.cluster, names.environment));
         Self { config, names, facts, features, template }
+    }
+
+    pub(super) fn controller_architecture(&self) -> Architecture {
+        self.features.architectures.of(&self.config.instance_type)
     }
 
     pub(super) fn tags(&self, role: &str) -> Vec<Value> {

@@ -2,7 +2,7 @@
 
 use super::builder::Builder;
 use super::interfaces::Interface;
-use crate::components::{Role, resolve};
+use crate::components::{Architecture, Download, Role, check_override_urls, resolve};
 use crate::template::Resource;
 use crate::user_data::{Boot, Host, Peer, Resources};
 use crate::{Error, NodeGroup};
@@ -32,27 +32,44 @@ pub(super) fn controller(
         controllers: interfaces.iter().enumerate().map(peer).collect(),
     };
     let cluster_file = &stack.config.cluster_file;
-    render(stack, Role::Controller, cluster_file, &Boot::controller(&resources, api_san))
+    let architecture = stack.controller_architecture();
+    render(stack, Role::Controller, architecture, &facts.package, cluster_file, &Boot::controller(&resources, api_san))
 }
 
-pub(super) fn worker(stack: &mut Builder<'_>, group: &NodeGroup, bootstrap_role: &Resource) -> Result<Value, Error> {
+pub(super) fn worker(
+    stack: &mut Builder<'_>,
+    group: &NodeGroup,
+    package: &Download,
+    bootstrap_role: &Resource,
+) -> Result<Value, Error> {
     let (names, cluster_file) = (stack.names, &stack.features.worker_cluster_file);
     let boot = Boot::worker(&names.region, &names.secrets_path(), &bootstrap_role.arn(), group);
-    render(stack, Role::Worker, cluster_file, &boot)
+    let architecture = stack.features.architectures.of_group(group);
+    render(stack, Role::Worker, architecture, package, cluster_file, &boot)
 }
 
-fn render(stack: &mut Builder<'_>, role: Role, cluster_file: &str, boot: &Boot) -> Result<Value, Error> {
+fn render(
+    stack: &mut Builder<'_>,
+    role: Role,
+    architecture: Architecture,
+    package: &Download,
+    cluster_file: &str,
+    boot: &Boot,
+) -> Result<Value, Error> {
     let (config, names, facts) = (stack.config, stack.names, stack.facts);
-    let components = resolve(&config.kubernetes_version, facts.image.architecture, role, &config.downloads);
+    check_override_urls(&config.downloads, architecture, role)?;
+
+    let components = resolve(&config.kubernetes_version, architecture, role, &config.downloads);
     let host = Host {
         cluster_file: cluster_file.into(),
         components: components.map_err(|error| Error::Invalid(error.to_string()))?,
         ssh_users: config.ssh_users.clone(),
         prompt_color: config.prompt_color.clone(),
     };
+
     let store = format!("s3://{}/{}", names.bucket(&facts.account_id), names.artifact_prefix());
     let store = stack.features.uploads_settings.then_some(store.as_str());
-    let user_data = boot.render(&host, &facts.package, store).map_err(|error| Error::Invalid(error.to_string()))?;
+    let user_data = boot.render(&host, package, store).map_err(|error| Error::Invalid(error.to_string()))?;
     stack.template.settings.extend(user_data.settings);
     Ok(user_data.property)
 }

@@ -2,10 +2,10 @@
 
 use super::builder::Builder;
 use super::launch_template::{self, Machine, group_tags};
-use super::{first_boot, instance_roles};
+use super::{first_boot, instance_roles, platform};
 use crate::error::{at_most, require};
 use crate::template::{Resource, tag_list};
-use crate::{Error, Image, NodeGroup, Subnet, WORKER_TERMINATION_HOOK};
+use crate::{Error, NodeGroup, Subnet, WORKER_TERMINATION_HOOK};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
@@ -105,7 +105,9 @@ pub(super) fn add(stack: &mut Builder<'_>, group: &NodeGroup, shared: &Shared) -
 }
 
 fn add_launch_template(stack: &mut Builder<'_>, group: &NodeGroup, shared: &Shared) -> Result<Resource, Error> {
-    let user_data = first_boot::worker(stack, group, &shared.bootstrap_role)?;
+    let platform = platform::select(stack, group)?;
+    let user_data = first_boot::worker(stack, group, &platform.package, &shared.bootstrap_role)?;
+
     let mut tags = stack.names.worker_tags(&group.name);
     // A change of this tag makes a new template version, so that `roll` sees the running workers as outdated.
     tags.insert(stack.names.tag("market"), if group.spot { "spot" } else { "on-demand" }.into());
@@ -113,7 +115,7 @@ fn add_launch_template(stack: &mut Builder<'_>, group: &NodeGroup, shared: &Shar
     let own_profile = instance_roles::add_node_group(stack, group, &shared.bootstrap_role)?;
 
     let machine = Machine {
-        image: &image(stack, group),
+        image: &platform.image,
         instance_type: group.instance_types.first().map_or("", String::as_str),
         root_volume_gib: group.rootfs_size_gb,
         profile: own_profile.as_ref().unwrap_or(&shared.profile),
@@ -127,13 +129,6 @@ fn add_launch_template(stack: &mut Builder<'_>, group: &NodeGroup, shared: &Shar
         user_data: &user_data,
     };
     Ok(launch_template::add(stack, &format!("WorkerTemplate{}", id_suffix(&group.name)), machine))
-}
-
-fn image(stack: &Builder<'_>, group: &NodeGroup) -> Image {
-    let default = &stack.facts.image;
-    let id = group.ami_id.as_ref().unwrap_or(&default.id);
-    let root_device = stack.features.root_devices.get(id).unwrap_or(&default.root_device);
-    Image { id: id.clone(), root_device: root_device.clone(), architecture: default.architecture }
 }
 
 fn autoscaler_tags(stack: &Builder<'_>, group: &NodeGroup) -> Result<BTreeMap<String, String>, Error> {

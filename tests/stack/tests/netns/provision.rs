@@ -6,6 +6,7 @@ mod slow {
     mod company;
     mod discovery;
     mod failures;
+    mod graviton;
     mod interruptions;
     mod new_account;
     mod node_groups;

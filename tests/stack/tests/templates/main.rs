@@ -6,6 +6,8 @@ mod api_load_balancer;
 mod company;
 #[cfg(test)]
 mod datadog;
+#[cfg(test)]
+mod graviton;
 mod init;
 #[cfg(test)]
 mod network;

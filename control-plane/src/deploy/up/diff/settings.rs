@@ -3,7 +3,7 @@
 use super::content::{Content, flatten};
 use super::template::{Resource, SECURITY_GROUP_RULE, Template, items, text};
 use super::{Roll, user_data};
-use control_plane_stack::is_node_group;
+use control_plane_stack::{OTHER_IMAGE_OUTPUT, is_node_group};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
@@ -81,7 +81,7 @@ pub(super) fn read(template: &Template, scripts: &BTreeMap<String, String>) -> S
 
     // Skip the outputs that only repeat a resource: those of node groups, and those with a `${...}` reference.
     for (key, value) in template.outputs().filter(|(key, value)| !is_node_group(key) && !value.contains("${")) {
-        if key == TAG_KEYS {
+        if key == TAG_KEYS || key == OTHER_IMAGE_OUTPUT {
             continue;
         }
 

@@ -1,8 +1,9 @@
 //! Checks that an account on the Free plan may launch the instance types. Pure.
 
 use super::Finding;
-use super::world::{AccountPlan, World};
+use super::world::{AccountPlan, Fleet, World};
 use crate::code::Code;
+use crate::deploy::discovery::supported_architecture;
 
 const UPGRADE: &str = "upgrade the account to the Paid plan in the Billing console";
 
@@ -26,19 +27,20 @@ pub(super) fn check(world: &World) -> Vec<Finding> {
             is_new |= !world.current.worker_types.contains(name);
         }
     }
-    if refused.is_empty() {
-        return Vec::new();
-    }
+
+    let is_refused = |fleet: &&Fleet| fleet.types.iter().any(|name| !eligible.contains_key(name));
+    let Some(first) = world.fleets().find(is_refused) else { return Vec::new() };
+    let hint = hint(world, first).unwrap_or_default();
 
     let message = format!("{} cannot be launched, because the account is on the Free plan", refused.join(" and "));
-    vec![Finding::warning(Code::InstanceTypeUnavailable, message, hint(world).unwrap_or_default()).fatal_if(is_new)]
+    vec![Finding::warning(Code::InstanceTypeUnavailable, message, hint).fatal_if(is_new)]
 }
 
-/// On the Free plan, recommends the eligible type that has the cluster's architecture and the most memory.
-pub(super) fn hint(world: &World) -> Option<String> {
+/// On the Free plan, recommends the eligible type that has the fleet's architecture and the most memory.
+pub(super) fn hint(world: &World, fleet: &Fleet) -> Option<String> {
     let AccountPlan::Free(eligible) = &world.account_plan else { return None };
 
-    let compatible = eligible.iter().filter(|(_, size)| size.architectures.iter().any(|one| one == world.architecture));
+    let compatible = eligible.iter().filter(|(_, size)| supported_architecture(size) == Some(fleet.architecture()));
     match compatible.max_by_key(|(_, size)| size.memory_mib) {
         Some((name, _)) => Some(format!("use {name}, the Free plan's largest type, or {UPGRADE}")),
         None => Some(UPGRADE.into()),

@@ -3,8 +3,10 @@
 use super::world::{Fleet, World};
 use super::{Finding, free_plan};
 use crate::code::Code;
+use crate::deploy::discovery::supported_architecture;
 use control_plane_aws::InstanceType;
 use control_plane_stack::Subnet;
+use control_plane_stack::components::Architecture;
 
 /// kubeadm's minimum for a control plane machine.
 const CONTROLLER_MIN_VCPUS: u32 = 2;
@@ -26,7 +28,7 @@ pub(super) fn check(world: &World) -> Vec<Finding> {
     let (controllers, is_new) = (&world.controllers, world.has_new_controller_type());
     let mut findings = Vec::new();
     for name in &controllers.types {
-        findings.extend(world.types.get(name).and_then(|size| controller_size(name, size, is_new)));
+        findings.extend(world.types.get(name).and_then(|size| controller_size(world, name, size, is_new)));
     }
     findings.extend(missing_zones(world, controllers, |_| is_new));
     for group in &world.node_groups {
@@ -36,14 +38,16 @@ pub(super) fn check(world: &World) -> Vec<Finding> {
             has_new_type || !world.current.worker_subnets.contains(&subnet.id)
         }));
     }
-
-    // The Free plan refuses the types that these findings otherwise recommend.
-    if let Some(hint) = free_plan::hint(world) {
-        for finding in findings.iter_mut().filter(|finding| finding.code == Code::InstanceTypeTooSmall) {
-            finding.hint.clone_from(&hint);
-        }
-    }
     findings
+}
+
+/// Recommends a type of the fleet's architecture that the account may launch. `size` is a suffix such as `large`.
+fn larger_type(world: &World, fleet: &Fleet, size: &str) -> String {
+    let family = match fleet.architecture() {
+        Architecture::Amd64 => "t3",
+        Architecture::Arm64 => "t4g",
+    };
+    free_plan::hint(world, fleet).unwrap_or_else(|| format!("use {family}.{size} or larger"))
 }
 
 /// With the VPC CNI's custom networking, Pods use neither the primary ENI nor an ENI's primary address.
@@ -51,7 +55,7 @@ fn pod_addresses(size: &InstanceType) -> u32 {
     size.interfaces.saturating_sub(1) * size.addresses_per_interface.saturating_sub(1)
 }
 
-fn controller_size(name: &str, size: &InstanceType, is_new: bool) -> Option<Finding> {
+fn controller_size(world: &World, name: &str, size: &InstanceType, is_new: bool) -> Option<Finding> {
     let (vcpus, memory, addresses) = (size.vcpus, size.memory_mib, pod_addresses(size));
     let is_too_small = vcpus < CONTROLLER_MIN_VCPUS || memory < CONTROLLER_MIN_MIB;
     let problem = if is_too_small {
@@ -67,10 +71,8 @@ fn controller_size(name: &str, size: &InstanceType, is_new: bool) -> Option<Find
         return None;
     };
     let message = format!("instance_type: {name} {problem}");
-    Some(
-        Finding::warning(Code::InstanceTypeTooSmall, message, "use t3.large or larger")
-            .fatal_if(is_too_small && is_new),
-    )
+    let hint = larger_type(world, &world.controllers, "large");
+    Some(Finding::warning(Code::InstanceTypeTooSmall, message, hint).fatal_if(is_too_small && is_new))
 }
 
 /// Returns the first problem with the instance type `name` of a node group, or `None` if it is suitable.
@@ -88,17 +90,13 @@ fn worker_type(world: &World, group: &Fleet, name: &str) -> Option<Finding> {
         return Some(finding(Code::InstanceTypeUnavailable, format!("is not available in {}", world.region), hint));
     };
 
-    let has_same_architecture = specs.architectures.iter().any(|one| one == world.architecture);
-    if !has_same_architecture {
-        let problem =
-            format!("is {}, and the controllers are {}", specs.architectures.join(" or "), world.architecture);
-        let hint = "use one CPU architecture for all instance types, because all machines share an image";
-        let is_fatal = is_new || world.has_new_controller_type();
-        return Some(finding(Code::InstanceTypeUnavailable, problem, hint).fatal_if(is_fatal));
+    if supported_architecture(specs).is_none() {
+        let problem = format!("is {}", specs.architectures.join(" or "));
+        return Some(finding(Code::InstanceTypeUnavailable, problem, "use an x86_64 or arm64 type"));
     }
 
     let max_pods = pod_addresses(specs) + HOST_NETWORK_PODS;
-    let hint = "use t3.medium or larger";
+    let hint = &larger_type(world, group, "medium");
     if specs.memory_mib <= WORKER_TOO_SMALL_MIB {
         let problem =
             format!("has {} MiB of memory, too little to run workloads besides the add-ons", specs.memory_mib);

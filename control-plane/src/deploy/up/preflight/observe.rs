@@ -5,7 +5,6 @@ use crate::deploy::deployed::{Deployed, Target};
 use crate::deploy::discovery::{self, Current, Network};
 use anyhow::{Context as _, Result};
 use control_plane_aws::{Aws, Group, Quota};
-use control_plane_stack::components::Architecture;
 use control_plane_stack::{Config, Facts, Features, NodeGroup, Subnet, controller_subnets, worker_subnets};
 use futures_util::future::join_all;
 use std::collections::{BTreeMap, BTreeSet};
@@ -23,7 +22,6 @@ pub(super) async fn observe(
     config: &Config,
     facts: &Facts,
     features: &Features,
-    architecture: Architecture,
     deployed: Option<&Deployed>,
 ) -> Result<World> {
     let aws = &target.aws;
@@ -62,7 +60,6 @@ pub(super) async fn observe(
 
     let mut world = World {
         region: target.names.region.clone(),
-        architecture: discovery::ec2_name(architecture),
         controllers: controller_fleet(config, controller_subnets(config, facts)?, deployed.is_none()),
         node_groups: features.node_groups.iter().map(fleet_of).collect::<Result<_>>()?,
         types,

@@ -10,7 +10,7 @@ use control_plane_aws::{Group, InstanceType, Quota, Size};
 use control_plane_stack::Subnet;
 
 /// Name, architecture, zones, and then vCPUs, MiB, ENIs and addresses per ENI.
-const TYPES: [(&str, &str, &str, [u32; 4]); 9] = [
+const TYPES: [(&str, &str, &str, [u32; 4]); 11] = [
     ("m7i-flex.large", "x86_64", "abc", [2, 8192, 3, 10]),
     ("t3.nano", "x86_64", "abc", [2, 512, 2, 2]),
     ("t3.small", "x86_64", "abc", [2, 2048, 3, 4]),
@@ -19,6 +19,8 @@ const TYPES: [(&str, &str, &str, [u32; 4]); 9] = [
     ("t3.2xlarge", "x86_64", "abc", [8, 32768, 4, 15]),
     ("m7a.medium", "x86_64", "abc", [1, 4096, 2, 4]),
     ("m7i.large", "x86_64", "ab", [2, 8192, 3, 10]),
+    ("mac2.metal", "arm64_mac", "abc", [8, 16384, 8, 30]),
+    ("t4g.nano", "arm64", "abc", [2, 512, 2, 2]),
     ("t4g.large", "arm64", "abc", [2, 8192, 3, 12]),
 ];
 
@@ -52,7 +54,6 @@ fn new_cluster(controller_type: &str, worker_types: &str) -> World {
     };
     World {
         region: "here".into(),
-        architecture: "x86_64",
         controllers,
         node_groups: vec![node_group(&format!("instance_types: [{worker_types}]"), None, false)],
         types: TYPES.map(|(name, architecture, _, numbers)| (name.into(), size(architecture, numbers))).into(),
@@ -112,7 +113,7 @@ fn an_unusable_instance_type_is_refused_unless_it_is_deployed() {
         ("m7a.medium", "t3.large", ["InstanceTypeTooSmall", "instance_type: ", "1 vCPUs"]),
         ("m7i.large", "t3.large", ["InstanceTypeUnavailable", "instance_type: ", "m7i.large in c"]),
         ("t3.large", "t3.large, t3.typo", ["InstanceTypeUnavailable", workers, "t3.typo is not available in here"]),
-        ("t3.large", "t3.large, t4g.large", ["InstanceTypeUnavailable", workers, "t4g.large is arm64"]),
+        ("t3.large", "mac2.metal", ["InstanceTypeUnavailable", workers, "mac2.metal is arm64_mac"]),
         ("t3.large", "m7i.large", ["InstanceTypeUnavailable", workers, "m7i.large in c"]),
         ("t3.large", "t3.nano", ["InstanceTypeTooSmall", workers, "512 MiB"]),
         ("t3.large", "m7a.medium", ["InstanceTypeTooSmall", workers, "5 Pods"]),
@@ -135,6 +136,7 @@ fn the_free_plan_refuses_new_ineligible_types_and_names_one_that_works() {
     assert_warning(&free(deployed(valid())), &expected);
     assert_refused(&free(new_cluster("m7i-flex.large", "m7i-flex.large, t3.medium")), &["instance_types: t3.medium"]);
     assert_warning(&free(new_cluster("t3.small", "t3.small")), &["InstanceTypeTooSmall", "use m7i-flex.large"]);
+    assert_refused(&free(new_cluster("m7i-flex.large", "t4g.nano")), &["use t4g.large, the Free"]);
     assert_clean(&free(new_cluster("m7i-flex.large", "m7i-flex.large")));
 }
 
@@ -152,10 +154,12 @@ fn a_tight_instance_type_gets_a_warning() {
 }
 
 #[test]
-fn the_controllers_cannot_leave_the_architecture_of_deployed_workers() {
-    let mut world = deployed(valid());
-    (world.controllers.types, world.architecture) = (vec!["t4g.large".into()], "arm64");
-    assert_refused(&world, &["t3.large is x86_64, and the controllers are arm64"]);
+fn graviton_shares_the_standard_quota_and_gets_hints_of_its_own() {
+    assert_clean(&new_cluster("t4g.large", "t3.large"));
+    assert_refused(&with_vcpus(new_cluster("t3.large", "t4g.large"), 7, 0, 0), &["8 more On-Demand"]);
+
+    assert_refused(&new_cluster("t4g.nano", "t3.large"), &["use t4g.large"]);
+    assert_refused(&new_cluster("t3.large", "t4g.nano"), &["use t4g.medium"]);
 }
 
 #[test]

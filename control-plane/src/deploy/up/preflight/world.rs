@@ -3,14 +3,13 @@
 use crate::deploy::discovery::Current;
 use control_plane_aws::{InstanceType, Quota};
 use control_plane_stack::Subnet;
+use control_plane_stack::components::Architecture;
 use ipnet::IpNet;
 use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Default)]
 pub(super) struct World {
     pub(super) region: String,
-    /// EC2's name of the controllers' CPU architecture.
-    pub(super) architecture: &'static str,
     pub(super) controllers: Fleet,
     pub(super) node_groups: Vec<Fleet>,
     pub(super) current: Current,
@@ -111,6 +110,11 @@ impl World {
 }
 
 impl Fleet {
+    /// The architecture of the instance types to recommend in a hint.
+    pub(super) fn architecture(&self) -> Architecture {
+        self.types.first().map(|name| Architecture::of_instance_type(name)).unwrap_or_default()
+    }
+
     /// The vCPU quota of the preferred instance type.
     pub(super) fn quota(&self) -> Option<Quota> {
         Quota::for_instance(self.types.first()?, self.is_spot)

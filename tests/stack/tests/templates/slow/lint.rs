@@ -57,6 +57,11 @@ fn cfn_lint_accepts_the_api_load_balancer() {
     lint("us-east-1", &[1, 3].map(|count| project.with("cluster.controller_count", count).template()));
 }
 
+#[test]
+fn cfn_lint_accepts_both_architectures() {
+    lint("us-east-1", &[crate::graviton::mixed().template(), crate::graviton::arm64_controllers().template()]);
+}
+
 fn lint(region: &str, templates: &[Value]) {
     let directory = tempfile::tempdir().unwrap();
     // moto depends on cfn-lint, so its environment has a pinned version.

@@ -92,7 +92,7 @@ fn a_new_account_refuses_what_cannot_work_before_anything_is_created() -> Result
         ("/clusters/0/instance_type", json!("t3.nano"), ["InstanceTypeTooSmall", "instance_type: t3.nano"]),
         (WORKER_TYPES, json!(["t3.micro"]), ["InstanceTypeTooSmall", "node_groups[default].instance_types"]),
         (WORKER_TYPES, json!(["t3.larg"]), ["InstanceTypeUnavailable", "t3.larg is not available"]),
-        (WORKER_TYPES, json!(["t4g.large"]), ["InstanceTypeUnavailable", "arm64"]),
+        (WORKER_TYPES, json!(["t3.large", "t4g.large"]), ["InstanceTypeUnavailable", "arm64"]),
         ("/subnet_ids", json!([a, b, e]), ["InstanceTypeUnavailable", "t3.large in us-east-1e"]),
         ("/clusters/0/load_balancer/subnet_ids", json!([a, b]), ["SubnetUnusable", "us-east-1c"]),
     ] {

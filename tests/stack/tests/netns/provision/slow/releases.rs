@@ -2,6 +2,7 @@
 
 use crate::provision::account::{UP, assert_error, changes, finish, parameters};
 use anyhow::Result;
+use e2d_tests_cloud::Cloud;
 use e2d_tests_stack::{Account, Machines, Run};
 use serde_json::{Value, json};
 use std::io::{BufRead as _, BufReader, Write as _};
@@ -59,5 +60,17 @@ fn published_checksums_are_read_once_and_recorded() -> Result<()> {
     let again = run(&empty, UP)?;
     assert!(again.code == Some(0) && again.stdout.starts_with("No changes."), "{again}");
     assert_eq!(changes(&account), before);
+    finish(account)
+}
+
+#[test]
+fn a_recorded_mirror_takes_precedence_over_a_pin() -> Result<()> {
+    let account = Account::start("provision-mirrored-pin", Machines::Idle)?;
+    account.edit_file(|file| file["clusters"][0]["kubernetes_version"] = json!("1.37.3"))?;
+    account.succeed(UP)?;
+    assert!(parameters(&account, "releases/")?["1.37.3/amd64"].contains(&Cloud::mirror()));
+
+    let again = account.cli(UP).env_remove("CONTROL_PLANE_KUBERNETES_MIRROR").output()?;
+    assert!(again.stdout.starts_with(b"No changes."), "{again:?}");
     finish(account)
 }
