@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
 
 /// The Kubernetes version to render for when there is no API server to ask.
-pub const KUBERNETES_VERSION: &str = "1.37.1";
+pub const KUBERNETES_VERSION: &str = "1.37.3";
 
 /// The full description of one cluster's add-ons. Converting an [`Input`] selects the default features.
 #[derive(Clone)]

@@ -118,8 +118,7 @@ impl InitArgs {
             (format!("{SUBNETS} {}", json!(self.subnet_ids)), "{scheme: internal}")
         };
 
-        // A file for controllers alone renders offline with `installer` and `template --facts`: it has a pinned version
-        // and no issuer.
+        // A file for controllers alone renders offline with `template --facts`, because it has no issuer.
         let is_complete = !self.allow.is_empty();
         // The issuer is served by CloudFront, which the other partitions lack.
         let has_issuer = is_complete && control_plane_stack::partition(&self.region) == "aws";
@@ -130,7 +129,7 @@ impl InitArgs {
             region = json!(self.region),
             network = network,
             service_cidr = self.service_cidr,
-            version = if is_complete { versions::LATEST } else { addons::KUBERNETES_VERSION },
+            version = versions::LATEST,
             controller_type = if is_complete { INSTANCE_TYPE } else { "t3.xlarge" },
             worker_type = INSTANCE_TYPE,
             allow = json!(self.allow),

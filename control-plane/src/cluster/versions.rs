@@ -1,7 +1,7 @@
 //! The supported Kubernetes versions. The functions accept a version with or without a leading `v`.
 
 /// The version of new clusters: the newest release of the newest tested minor version.
-pub(crate) const LATEST: &str = "1.37.3";
+pub(crate) const LATEST: &str = ::addons::KUBERNETES_VERSION;
 const OLDEST_MINOR: u32 = 34;
 /// The oldest minor version that Kubernetes still publishes fixes for.
 const OLDEST_MAINTAINED_MINOR: u32 = 35;
@@ -81,7 +81,7 @@ mod tests {
 
     #[test]
     fn only_end_of_life_and_untested_versions_cause_a_warning() {
-        for version in ["1.35.0", "1.36.3", LATEST, ::addons::KUBERNETES_VERSION] {
+        for version in ["1.35.0", "1.36.3", LATEST] {
             assert_eq!((warning(version), is_untested(version)), (None, false), "{version}");
         }
         assert!(warning("1.34.11").unwrap().contains("1.35") && !is_untested("1.34.11"));

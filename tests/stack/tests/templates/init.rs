@@ -111,3 +111,9 @@ fn an_unknown_region_asks_for_the_cni_registry() {
     fs_err::write(path, file + "cni_registry: registry.example.com\n").unwrap();
     run(directory.path(), "plan --offline", 0);
 }
+
+#[test]
+fn every_starter_file_has_the_same_kubernetes_version() {
+    let version = |arguments| init(arguments).0["clusters"][0]["kubernetes_version"].as_str().unwrap().to_owned();
+    assert_eq!(version("--cluster dev"), version("--allow 203.0.113.7/32"));
+}

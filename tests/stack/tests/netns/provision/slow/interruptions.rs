@@ -15,8 +15,9 @@ const PUT_PARAMETER: KillPoint<'_> = Request("ssm:PutParameter");
 const DELETE_PARAMETER: KillPoint<'_> = Request("ssm:DeleteParameter");
 const SCALE: KillPoint<'_> = Request("autoscaling:SetDesiredCapacity");
 const LOCK: KillPoint<'_> = Request("s3:PutObject");
-/// The package upload. It follows the writes of the lock and of the eight secrets that remain after two kills.
-const PACKAGE: KillPoint<'_> = KillPoint::Write(10);
+/// The package upload. It follows the writes of the lock, the eight secrets that remain after two kills, and the
+/// mirror's checksums.
+const PACKAGE: KillPoint<'_> = KillPoint::Write(11);
 
 /// Kills one run at each point in turn, then lets a run complete.
 fn interrupt(account: &Account, command: &[&str], points: &[KillPoint<'_>]) -> Result<()> {
