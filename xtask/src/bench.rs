@@ -12,7 +12,7 @@ use anyhow::{Context, Result, ensure};
 use camino::{Utf8Path, Utf8PathBuf};
 use clap::builder::{PossibleValue, PossibleValuesParser};
 use std::process::{Command, ExitCode};
-use table::{BENCHMARKS, Benchmark, FAILURE_DETECTION, Kind, REGRESSION};
+use table::{BENCHMARKS, Benchmark, FAILURE_DETECTION, Kind, PACKAGES, REGRESSION};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
 const ALL: &str = "all";
@@ -129,6 +129,9 @@ fn build_command(workspace: &Workspace, kind: Kind) -> Result<Command> {
             if kind == FAILURE_DETECTION {
                 build::compile(&["--profile", "sim", "--package", "e2d-sim"])?;
                 command.arg("--simulator").arg(workspace.target.join("sim/e2d-sim"));
+            }
+            if kind == PACKAGES {
+                program::run(cargo().args(["xtask", "package"]).current_dir(&workspace.root))?;
             }
         }
         Kind::Driver(name) => {

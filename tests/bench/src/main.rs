@@ -14,6 +14,7 @@ mod leader_transfer;
 mod machines;
 mod member;
 mod outages;
+mod packages;
 mod page;
 mod pause;
 mod plain;
@@ -49,7 +50,7 @@ struct Arguments {
     /// Runs per case.
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..))]
     runs: Option<u16>,
-    /// The e2d binary to measure.
+    /// The e2d binary to measure. T17 reads the directory `packages` beside it.
     #[arg(long)]
     e2d: Utf8PathBuf,
     /// The e2d of the previous release, for T13 and T16.
@@ -81,6 +82,7 @@ enum Name {
     T14,
     T15,
     T16,
+    T17,
 }
 
 #[expect(clippy::print_stderr, reason = "errors go to stderr")]
@@ -117,6 +119,7 @@ fn run(arguments: Arguments) -> Result<ExitCode> {
             Name::T14 => Box::pin(history::measure(&run, record)).await,
             Name::T15 => Box::pin(replica::measure(&run, record)).await,
             Name::T16 => Box::pin(outages::measure(&run, record)).await,
+            Name::T17 => Box::pin(packages::measure(&run, record)).await,
         })?;
         print_results(&record);
         all_passed &= record.passed();

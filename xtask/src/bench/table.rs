@@ -34,6 +34,8 @@ pub(super) enum Kind {
 pub(super) const REGRESSION: Kind = Kind::Goal("T13");
 /// The goal that also runs the simulator.
 pub(super) const FAILURE_DETECTION: Kind = Kind::Goal("T3");
+/// The goal that measures the output of `cargo xtask package`.
+pub(super) const PACKAGES: Kind = Kind::Goal("T17");
 
 const CLUSTER: &[Part] = &[Iproute2, Nftables, Etcd36];
 const CLOUD: &[Part] = &[Iproute2, Nftables, Etcd36, Moto, Versitygw];
@@ -79,6 +81,7 @@ pub(super) const BENCHMARKS: &[Benchmark] = &[
         "T16",
         "two members killed, all nodes stopped, the leader's e2d killed; --previous adds a baseline",
     ),
+    goal("packages", "T17", "image size, the bundle's first backup, and the packaged e2d against a native build"),
     example("backup-throughput", "e2d-backup", "throughput", "writing and reading a snapshot, without etcd"),
     example("backup-polling", "e2d-backup", "polling", "polling a backup store, with and without the cache"),
     example("gossip-detection", "e2d-gossip", "detection", "failure detection in virtual time"),
