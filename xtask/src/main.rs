@@ -19,6 +19,7 @@ mod out;
 mod outdated;
 mod package;
 mod parts;
+mod platforms;
 mod program;
 mod sim;
 mod tally;
@@ -63,7 +64,7 @@ enum Task {
     },
     /// Installs build and test dependencies, and prints their paths.
     Parts {
-        /// Parts to install [default: all but the older Kubernetes versions].
+        /// Parts to install [default: all but the older versions of Kubernetes and glibc].
         names: Vec<Part>,
     },
     /// Builds tarballs and Debian packages in target/release/packages.
@@ -113,6 +114,8 @@ enum Task {
     Conformance(conformance::Options),
     /// Tests a worker with its own kernel in qemu, including network policies; requires root.
     Kernel,
+    /// Builds the packages for both architectures, and tests them under qemu-user and on glibc 2.34; requires root.
+    Platforms,
     /// Runs benchmarks; most require root. `--help` lists them.
     Bench(bench::Options),
     /// Runs the CI steps: check, test, and 200 simulator seeds.
@@ -149,6 +152,7 @@ fn run(task: Task) -> Result<ExitCode> {
         Task::E2e { suite, all_versions, all_minors } => e2e::run(&workspace, &suite, all_versions, all_minors),
         Task::Conformance(options) => conformance::run(&workspace, &options),
         Task::Kernel => kernel::run(&workspace),
+        Task::Platforms => platforms::run(&workspace),
         Task::Bench(options) => bench::run(&workspace, &options),
         Task::Ci => Ok(ci::run(&workspace)),
     }

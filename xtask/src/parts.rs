@@ -7,6 +7,7 @@
 mod conda;
 mod debian;
 mod etcd;
+mod glibc;
 mod golang;
 mod images;
 mod kubernetes;
@@ -72,6 +73,8 @@ pub(crate) enum Part {
     Conformance,
     Machine,
     Vm,
+    #[value(name = "glibc-2.34")]
+    OldGlibc,
     Images,
     AwsIamAuthenticator,
     Helm,
@@ -214,6 +217,7 @@ pub(crate) fn install(workspace: &Workspace, part: Part) -> Result<Installed> {
         Part::Conformance => kubernetes::install_conformance(workspace),
         Part::Machine => machine::install(workspace),
         Part::Vm => vm::install(workspace),
+        Part::OldGlibc => glibc::install(workspace),
         Part::SealedSecrets => images::install_sealed_secrets(workspace),
         Part::Images => images::install(workspace),
         Part::Prometheus => prometheus::install(workspace),
@@ -277,7 +281,8 @@ fn parse_version(text: &str) -> String {
 /// still installed.
 pub(crate) fn run(workspace: &Workspace, names: &[Part]) -> ExitCode {
     // Skip the older Kubernetes minors by default: each takes ten minutes to build, and only one suite uses them.
-    let is_old = |part: &Part| MINORS.iter().skip(1).any(|(minor, _)| minor == part);
+    // The old glibc needs micromamba, which is optional.
+    let is_old = |part: &Part| *part == Part::OldGlibc || MINORS.iter().skip(1).any(|(minor, _)| minor == part);
     let all: Vec<Part> = Part::value_variants().iter().copied().filter(|part| !is_old(part)).collect();
     let parts = if names.is_empty() { &all } else { names };
     let outcomes = parts.iter().map(|part| {

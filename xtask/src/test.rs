@@ -12,7 +12,7 @@ use crate::parts::{self, EtcdVersion, Part};
 use crate::program::{self, cargo};
 use crate::tally::Tally;
 use crate::workspace::{Workspace, is_ci};
-use crate::{build, kernel, out, package};
+use crate::{build, kernel, out, package, platforms};
 use anyhow::{Result, ensure};
 use camino::Utf8PathBuf;
 use listing::Listing;
@@ -69,7 +69,7 @@ pub(crate) fn tier(workspace: &Workspace, options: &Options) -> Result<Tally> {
     let selection = if is_whole_tier && !options.all {
         Selection::default_tier()
     } else {
-        kernel::exclude_from(Selection::parse(&options.select)?)
+        platforms::exclude_from(kernel::exclude_from(Selection::parse(&options.select)?))
     };
     let progress = open_progress(workspace, options)?;
 
@@ -214,6 +214,9 @@ fn provide(
             let installed = parts::install(workspace, versions.kubernetes)?;
             out::note(&format!("testing with Kubernetes {}", installed.version));
             tests.env("E2D_TEST_KUBERNETES", installed.name);
+        }
+        Need::ReleasePackages => {
+            tests.env("E2D_TEST_RELEASE_PACKAGES", workspace.target.join("release/packages"));
         }
         Need::Packages => drop(package::assemble(workspace, &e2d_under_test(workspace).with_file_name(""))?),
     }

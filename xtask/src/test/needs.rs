@@ -14,6 +14,8 @@ pub(super) enum Need {
     Kubernetes,
     /// Debian packages of the binaries under test.
     Packages,
+    /// The packages that `cargo xtask platforms` has built.
+    ReleasePackages,
 }
 
 /// A substring of a nextest binary ID, and substrings of test names separated by `|`. An empty string matches everything.
@@ -35,6 +37,8 @@ const NEEDS: &[(Need, &[Tests])] = &[
     (Need::Part(Part::Openssl), &[("e2d-pki::", ""), ("::netns", "")]),
     (Need::Part(Part::Dig), &[NODES, WORKLOADS, ("e2d-tests-dns::netns", "")]),
     (Need::Part(Part::Zstd), &[("e2d-tests-cli::", "compatibility::")]),
+    (Need::ReleasePackages, &[("e2d-tests-cli::", "compatibility::slow::")]),
+    (Need::Part(Part::OldGlibc), &[("e2d-tests-cli::", "oldest_glibc")]),
     (
         Need::Part(Part::Gpg),
         &[("e2d-tests-kube::", "signed_datadog_agent"), ("control-plane::files", "components::session_manager::")],

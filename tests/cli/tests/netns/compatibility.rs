@@ -1,11 +1,12 @@
 //! Compatibility with the data and the command line of each release, and with its deployed stacks. Each fixture's README
 //! describes its contents.
 
+mod slow;
 mod stack;
 
 use crate::machine::{Machine, log_gate};
 use anyhow::{Context as _, Result, ensure};
-use e2d_testkit::{EtcdVersion, Parts, is_serving, run_command};
+use e2d_testkit::{EtcdVersion, Parts, Process, is_serving, run_command};
 use e2d_tests_cli::CommandOutput;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -27,10 +28,19 @@ fn unpack(test: &str, release: &str) -> Result<Machine> {
 
 /// Runs a node on the fixture, checks its keys and that it can write and back up, and returns etcd's cluster ID.
 fn serve_expected_keys(machine: &Machine, flags: &[&str]) -> Result<u64> {
+    let (node, cluster_id) = start_with_expected_keys(machine, flags)?;
+    machine.etcdctl(&[], "put after upgrade")?;
+    machine.cli_ok(&["snapshot", "save"])?;
+    Machine::stop(node)?;
+    Ok(cluster_id)
+}
+
+/// Starts a node on the fixture and checks its keys. Returns the node and etcd's cluster ID.
+fn start_with_expected_keys(machine: &Machine, flags: &[&str]) -> Result<(Process, u64)> {
     let directory = machine.dir();
     // An overlay in the node's own mount namespace, because a container may have no /etc/machine-id to mount over.
     let setup =
-        format!("mkdir etc; echo {MACHINE_ID} > etc/machine-id; mount -t overlay -o lowerdir=etc:/etc overlay /etc");
+        format!("mkdir -p etc; echo {MACHINE_ID} > etc/machine-id; mount -t overlay -o lowerdir=etc:/etc overlay /etc");
     let store = format!("--snapshot-url=file://{directory}/store/");
     let passphrase = format!("--snapshot-passphrase-file={directory}/passphrase");
     let node = machine.run_with_mounts("node", &setup, &[&[store.as_str(), &passphrase], flags].concat())?;
@@ -39,10 +49,9 @@ fn serve_expected_keys(machine: &Machine, flags: &[&str]) -> Result<u64> {
     let expected: Value = serde_json::from_slice(&fs_err::read(directory.join("expected.json"))?)?;
     let found: Value = serde_json::from_str(&machine.etcdctl(&[], "get --prefix k/ -w json")?)?;
     ensure!(found["kvs"] == expected, "found {found}, expected {expected}");
-    machine.etcdctl(&[], "put after upgrade")?;
-    machine.cli_ok(&["snapshot", "save"])?;
-    Machine::stop(node)?;
-    found["header"]["cluster_id"].as_u64().context("the response has no cluster ID")
+
+    let cluster_id = found["header"]["cluster_id"].as_u64().context("the response has no cluster ID")?;
+    Ok((node, cluster_id))
 }
 
 #[test]

@@ -104,7 +104,7 @@ fn read_only_store_is_reported_and_the_node_keeps_serving() -> Result<()> {
     let common = ["--snapshot-url", &url, "--data-dir", machine.data.as_str()];
     let out = machine.dir().join("out.db");
     let cli = |arguments: &[&str]| -> Result<CommandOutput> {
-        Ok(e2d_with_mounts(&machine, &read_only, &[arguments, &common[..]].concat())?.output()?.into())
+        Ok(e2d_with_mounts(&machine, &read_only, &[arguments, &common[..]].concat()).output()?.into())
     };
     let listed = cli(&["snapshot", "list"])?;
     ensure!(listed.code == 0 && listed.stdout.contains("verified"), "{listed:#?}");

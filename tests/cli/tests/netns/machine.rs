@@ -17,6 +17,7 @@ pub(crate) const WAIT_TIMEOUT: Duration = Duration::from_mins(1);
 pub(crate) struct Machine {
     pub(crate) scratch: Scratch,
     network: Network,
+    pub(crate) e2d: Utf8PathBuf,
     pub(crate) etcd: Utf8PathBuf,
     pub(crate) data: Utf8PathBuf,
 }
@@ -26,7 +27,7 @@ impl Machine {
         let scratch = Scratch::new(scenario)?;
         let etcd = Parts::locate()?.etcd(version)?;
         let data = scratch.path().join("data");
-        Ok(Self { scratch, network: Network::new(1)?, etcd, data })
+        Ok(Self { scratch, network: Network::new(1)?, e2d: Parts::e2d()?, etcd, data })
     }
 
     pub(crate) fn dir(&self) -> &Utf8Path {
@@ -44,13 +45,13 @@ impl Machine {
         command
     }
 
-    fn e2d(&self, arguments: &[&str]) -> Result<Command> {
-        let mut command = self.command(Parts::e2d()?);
+    fn e2d(&self, arguments: &[&str]) -> Command {
+        let mut command = self.command(&self.e2d);
         command.args(arguments);
         if !arguments.contains(&"--data-dir") {
             command.args(["--data-dir", self.data.as_str()]);
         }
-        Ok(command)
+        command
     }
 
     /// Creates a CA and this machine's certificates in the subdirectory `name`. Returns a configuration file that uses
@@ -78,13 +79,13 @@ impl Machine {
     pub(crate) fn run_with_mounts(&self, name: &str, setup: &str, more: &[&str]) -> Result<Process> {
         let run =
             ["run", "--etcd-bin-dir", self.etcd.as_str(), "--log-format", "json", "--data-dir", self.data.as_str()];
-        self.scratch.spawn(name, e2d_with_mounts(self, setup, &run)?.args(more))
+        self.scratch.spawn(name, e2d_with_mounts(self, setup, &run).args(more))
     }
 
     /// Starts the node.
     pub(crate) fn run(&self, more: &[&str]) -> Result<Process> {
         let run = ["run", "--etcd-bin-dir", self.etcd.as_str(), "--log-format", "json"];
-        self.scratch.spawn("node", &mut self.e2d(&[&run[..], more].concat())?)
+        self.scratch.spawn("node", &mut self.e2d(&[&run[..], more].concat()))
     }
 
     /// Runs a node that is expected to exit, and returns its exit code and log.
@@ -109,12 +110,12 @@ impl Machine {
 
     /// Runs an e2d command.
     pub(crate) fn cli(&self, arguments: &[&str]) -> Result<CommandOutput> {
-        Ok(self.e2d(arguments)?.output()?.into())
+        Ok(self.e2d(arguments).output()?.into())
     }
 
     /// Runs an e2d command that must succeed, and returns its stdout.
     pub(crate) fn cli_ok(&self, arguments: &[&str]) -> Result<String> {
-        run_command(&mut self.e2d(arguments)?)
+        run_command(&mut self.e2d(arguments))
     }
 
     pub(crate) fn json(&self, arguments: &[&str]) -> Result<Value> {
@@ -140,11 +141,11 @@ impl Machine {
 }
 
 /// Builds an e2d command that runs in its own mount namespace, after the shell commands in `setup`.
-pub(crate) fn e2d_with_mounts(machine: &Machine, setup: &str, arguments: &[&str]) -> Result<Command> {
+pub(crate) fn e2d_with_mounts(machine: &Machine, setup: &str, arguments: &[&str]) -> Command {
     let mut command = machine.command("unshare");
     let script = format!("set -e; {setup}; exec \"$@\"");
-    command.args(["--mount", "sh", "-c", &script, "sh", Parts::e2d()?.as_str()]).args(arguments);
-    Ok(command)
+    command.args(["--mount", "sh", "-c", &script, "sh", machine.e2d.as_str()]).args(arguments);
+    command
 }
 
 /// Returns the log messages that every test here allows.
