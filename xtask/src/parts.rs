@@ -62,6 +62,8 @@ pub(crate) enum Part {
     Etcd37,
     #[value(name = "e2d-2bf9cee")]
     ReleasedE2d,
+    #[value(name = "packages-8f091764")]
+    ReleasedPackages,
     Kubernetes,
     KubernetesPrebuilt,
     #[value(name = "kubernetes-1.37")]
@@ -214,6 +216,7 @@ pub(crate) fn install(workspace: &Workspace, part: Part) -> Result<Installed> {
             built("metrics-server", "sigs.k8s.io/metrics-server/cmd/metrics-server", "called by tests, in a Pod")
         }
         Part::ReleasedE2d => install(workspace, Part::Protoc).and_then(|_| released::install(workspace)),
+        Part::ReleasedPackages => install(workspace, Part::Protoc).and_then(|_| released::install_packages(workspace)),
         Part::Conformance => kubernetes::install_conformance(workspace),
         Part::Machine => machine::install(workspace),
         Part::Vm => vm::install(workspace),

@@ -36,6 +36,11 @@ impl Machine {
         Self::boot(Scratch::new(test)?, &Arc::new(Network::new(1)?), 1, &[format!("{etcd}:/usr/local/bin")])
     }
 
+    /// Starts a machine that has no etcd, and nothing from this repository.
+    pub fn start_bare(test: &str) -> Result<Self> {
+        Self::boot(Scratch::new(test)?, &Arc::new(Network::new(1)?), 1, &[])
+    }
+
     /// Starts a machine with the binaries and units of a controller.
     fn start(test: &str, network: &Arc<Network>, number: u8) -> Result<Self> {
         let (parts, scratch) = (Parts::locate()?, Scratch::new(test)?);

@@ -1,4 +1,4 @@
-//! Builds e2d of release 2bf9cee from git history, for the rolling upgrade test.
+//! Builds earlier releases from git history, for the upgrade tests.
 
 use super::golang::build_if_stale;
 use super::lock::Lock;
@@ -13,6 +13,9 @@ use std::process::Command;
 const NAME: &str = "e2d-2bf9cee";
 const COMMIT: &str = "2bf9cee6cef221e1a03e65f6f1ea8741ced1544c";
 
+const PACKAGES_NAME: &str = "packages-8f091764";
+const PACKAGES_COMMIT: &str = "8f091764c769f317b93bac039c497f0a72a26417";
+
 /// Builds the binary unless it is cached. Only a build needs the history.
 pub(super) fn install(workspace: &Workspace) -> Result<Installed> {
     let directory = workspace.parts().join(NAME);
@@ -20,7 +23,7 @@ pub(super) fn install(workspace: &Workspace) -> Result<Installed> {
     let _lock = Lock::acquire(&directory)?;
     build_if_stale(&directory, COMMIT, || {
         let source = tempfile::tempdir_in(&directory)?;
-        export(&workspace.root, source.path())?;
+        export(&workspace.root, NAME, COMMIT, source.path())?;
         let mut cargo = program::cargo();
         cargo.current_dir(source.path()).args(["build", "--locked", "--package", "e2d", "--target-dir", "target"]);
         run(cargo.env("CARGO_INCREMENTAL", "0").env("CARGO_PROFILE_DEV_DEBUG", "false"))?;
@@ -30,13 +33,43 @@ pub(super) fn install(workspace: &Workspace) -> Result<Installed> {
     Ok(Installed { name: NAME.into(), version, path: binary.into(), usage: "called by tests, as the first release" })
 }
 
-fn export(repository: &Utf8Path, into: &Path) -> Result<()> {
+/// Packages a development build of release 0.2.0 with that release's own xtask, unless the packages are cached.
+pub(super) fn install_packages(workspace: &Workspace) -> Result<Installed> {
+    let directory = workspace.parts().join(PACKAGES_NAME);
+    let packages = directory.join("packages");
+    let _lock = Lock::acquire(&directory)?;
+
+    build_if_stale(&directory, PACKAGES_COMMIT, || {
+        let source = tempfile::tempdir_in(&directory)?;
+        export(&workspace.root, PACKAGES_NAME, PACKAGES_COMMIT, source.path())?;
+
+        let target = source.path().join("target");
+        let cargo = |arguments: &[&str]| {
+            let mut command = program::cargo();
+            command.args(arguments).current_dir(source.path());
+            command.env("CARGO_TARGET_DIR", &target).env("E2D_BUILD_COMMIT", PACKAGES_COMMIT);
+            run(command.env("CARGO_INCREMENTAL", "0").env("CARGO_PROFILE_DEV_DEBUG", "false"))
+        };
+        cargo(&["build", "--locked", "--package", "e2d", "--package", "control-plane"])?;
+        cargo(&["xtask", "package", "--binaries", "target/debug"])?;
+
+        if packages.exists() {
+            fs_err::remove_dir_all(&packages)?;
+        }
+        Ok(fs_err::rename(target.join("debug/packages"), &packages)?)
+    })?;
+
+    let usage = "installed by tests, which upgrade them";
+    Ok(Installed { name: PACKAGES_NAME.into(), version: "0.2.0".into(), path: packages.into(), usage })
+}
+
+fn export(repository: &Utf8Path, part: &str, commit: &str, into: &Path) -> Result<()> {
     let archive = into.join("source.tar");
     let mut git = Command::new("git");
-    read(git.current_dir(repository).args(["archive", "--output"]).arg(&archive).arg(COMMIT)).with_context(|| {
+    read(git.current_dir(repository).args(["archive", "--output"]).arg(&archive).arg(commit)).with_context(|| {
         format!(
-            "cannot read commit {COMMIT} in {repository}; run `git fetch --unshallow`, or run \
-             `cargo xtask parts {NAME}` once in a full clone"
+            "cannot read commit {commit} in {repository}; run `git fetch --unshallow`, or run \
+             `cargo xtask parts {part}` once in a full clone"
         )
     })?;
     run(Command::new("tar").current_dir(into).arg("-xf").arg(&archive))
@@ -50,7 +83,7 @@ mod tests {
     fn missing_history_is_reported_with_the_fix() {
         let clone = tempfile::tempdir().unwrap();
         read(Command::new("git").arg("init").arg(clone.path())).unwrap();
-        let error = export(Utf8Path::from_path(clone.path()).unwrap(), clone.path()).unwrap_err();
+        let error = export(Utf8Path::from_path(clone.path()).unwrap(), NAME, COMMIT, clone.path()).unwrap_err();
         assert!(error.to_string().contains("git fetch --unshallow"), "{error}");
     }
 }

@@ -149,6 +149,7 @@ const NEEDS: &[(Need, &[Tests])] = &[
         Need::Part(Part::ReleasedE2d),
         &[("e2d-tests-etcd::netns", "status_page::|previous_release|previous_e2d_release")],
     ),
+    (Need::Part(Part::ReleasedPackages), &[("e2d-tests-kube::", "released_packages_upgrade")]),
     (Need::Part(Part::Helm), &[ADDONS, UNINSTALL, ("e2d-tests-kube::", "each_kind_of_undo")]),
     (Need::Part(Part::SealedSecrets), &[UNINSTALL]),
     (Need::Part(Part::Chromium), &[("e2d-tests-etcd::netns", "status_page::")]),

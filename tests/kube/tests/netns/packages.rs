@@ -1,36 +1,74 @@
 //! The packages, installed on a clean systemd machine that cannot see the checkout.
 
+mod upgrades;
+
 use anyhow::{Context, Result, ensure};
-use e2d_testkit::{Parts, blocks, run_command, wait_for};
+use e2d_testkit::{Parts, Process, blocks, run_command, wait_for};
 use e2d_tests_kube::Machine;
+use std::process::Command;
 use std::time::Duration;
 
 const GUIDE: &str = include_str!("../../../../docs/e2d/install.md");
 const TIMEOUT: Duration = Duration::from_mins(1);
 
+// Text that identifies a block of the guide.
+const BUNDLE: &str = "./e2d run";
+const DEBIAN_PACKAGES: &str = "./e2d-etcd_";
+const CONTROLLER_PACKAGES: &str = "./control-plane_";
+const START_SERVICE: &str = "systemctl enable --now e2d";
+
 /// Starts a machine that has etcd, and the output of `cargo xtask package` in `/root`.
 fn machine(test: &str) -> Result<Machine> {
-    let packages = Parts::e2d()?.with_file_name("packages");
-    let sums = fs_err::read_to_string(packages.join("SHA256SUMS"))
-        .context("build the packages: cargo xtask package --binaries target/debug")?;
     let machine = Machine::start_clean(test)?;
-    for name in sums.lines().filter_map(|line| line.rsplit(' ').next()).chain(["SHA256SUMS"]) {
-        fs_err::copy(packages.join(name), machine.file("/root").join(name))?;
-    }
+    copy_artifacts(&machine)?;
     Ok(machine)
 }
 
-fn shell(machine: &Machine, script: &str) -> Result<String> {
+/// Like [`machine`], but without etcd.
+fn bare_machine(test: &str) -> Result<Machine> {
+    let machine = Machine::start_bare(test)?;
+    let found = shell(&machine, "for name in cargo rustc go etcd etcdctl etcdutl; do command -v $name || true; done")?;
+    ensure!(found.is_empty(), "the machine already has {found}");
+
+    copy_artifacts(&machine)?;
+    Ok(machine)
+}
+
+/// Copies what a user would download for an x86-64 machine.
+fn copy_artifacts(machine: &Machine) -> Result<()> {
+    let packages = Parts::e2d()?.with_file_name("packages");
+    let sums = fs_err::read_to_string(packages.join("SHA256SUMS"))
+        .context("build the packages: cargo xtask package --binaries target/debug")?;
+
+    for name in sums.lines().filter_map(|line| line.rsplit(' ').next()).chain(["SHA256SUMS"]) {
+        let is_unused = ["arm64", "aarch64", ".oci.tar"].iter().any(|part| name.contains(part));
+        if !is_unused {
+            fs_err::copy(packages.join(name), machine.file("/root").join(name))?;
+        }
+    }
+    Ok(())
+}
+
+fn shell_command(machine: &Machine, script: &str) -> Command {
     let mut shell = machine.command("timeout");
     shell.env_clear().env("PATH", "/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin");
-    let output = run_command(shell.args(["180", "sh", "-euxc", &format!("cd /root\n{script}")]))?;
+    shell.args(["180", "sh", "-euxc", &format!("cd /root\n{script}")]);
+    shell
+}
+
+fn shell(machine: &Machine, script: &str) -> Result<String> {
+    let output = run_command(&mut shell_command(machine, script))?;
     Ok(output.trim().to_owned())
 }
 
-/// Runs the block of the installation guide that contains `text`.
-fn follow_guide(machine: &Machine, text: &str) -> Result<String> {
+/// Returns the first block of the installation guide that contains `text`.
+fn guide_block(text: &str) -> Result<&'static str> {
     let block = blocks(GUIDE).into_iter().find(|block| block.contains(text));
-    shell(machine, block.with_context(|| format!("docs/e2d/install.md has no block with {text:?}"))?)
+    block.with_context(|| format!("docs/e2d/install.md has no block with {text:?}"))
+}
+
+fn follow_guide(machine: &Machine, text: &str) -> Result<String> {
+    shell(machine, guide_block(text)?)
 }
 
 /// Returns the PIDs of e2d and etcd.
@@ -38,16 +76,86 @@ fn processes(machine: &Machine) -> Result<String> {
     shell(machine, "systemctl show --property=MainPID --value e2d; busybox pidof etcd")
 }
 
+fn wait_for_installed_binary(machine: &Machine) -> Result<()> {
+    let script = "test /proc/$(systemctl show --property=MainPID --value e2d)/exe -ef /usr/bin/e2d
+        e2d status --data-dir /var/lib/etcd/data";
+    wait_for(TIMEOUT, "e2d to run the new binary", || shell(machine, script)).map(drop)
+}
+
+/// Runs `start`, which keeps e2d in the foreground. Once it serves, runs `script` in the bundle, and then interrupts e2d.
+fn with_bundle_running(machine: &Machine, start: &str, script: &str) -> Result<String> {
+    let in_bundle = |script: &str| shell(machine, &format!("cd e2d-bundle; {script}"));
+    let mut node = Process::spawn("e2d", &mut shell_command(machine, start), &machine.file("/root/e2d.log"))?;
+    wait_for(TIMEOUT, "the bundle to serve", || in_bundle("./etcdctl endpoint health"))
+        .with_context(|| node.last_line())?;
+
+    let output = in_bundle(script)?;
+
+    shell(machine, "kill -INT $(busybox pidof e2d)")?;
+    ensure!(node.wait(TIMEOUT)?.success(), "{}", node.last_line());
+    Ok(output)
+}
+
+#[test]
+fn bundle_serves_backs_up_and_restores() -> Result<()> {
+    let machine = bare_machine("bundle")?;
+    let install = guide_block(BUNDLE)?;
+    let write = "./etcdctl put k/1 snapshot; ./e2d snapshot save; ./etcdctl put k/2 delta";
+    with_bundle_running(&machine, install, write)?;
+
+    let start = install.lines().find(|line| line.contains(BUNDLE)).context("the block does not start e2d")?;
+    let restore = format!("cd e2d-bundle; rm -r data; {start}");
+    let values = with_bundle_running(&machine, &restore, "./etcdctl get --prefix k/ --print-value-only")?;
+    ensure!(values == "snapshot\ndelta", "{values}");
+    machine.passed()
+}
+
+/// Installs the RPM into an empty root, adds only the shared libraries that e2d links to, and runs it there.
+const INSTALL_RPM: &str = r#"mkdir root
+    rpm --root "$PWD/root" --install --nodeps --noscripts "$HOME_ON_MACHINE"/e2d-*.rpm
+    rpm --root "$PWD/root" --verify --nodeps e2d
+    tar --create --file "$HOME_ON_MACHINE/rpm-files.tar" --directory root usr
+    rpm --root "$PWD/root" --query --queryformat '%{POSTIN}' e2d >"$HOME_ON_MACHINE/post"
+    rpm --root "$PWD/root" --query --queryformat '%{PREUN}' e2d >"$HOME_ON_MACHINE/preun"
+    cp --parents --dereference $(ldd root/usr/bin/e2d | grep -o '/[^ ]*') root
+    unshare --root=root /usr/bin/e2d --version"#;
+
+#[test]
+fn rpm_installs_into_an_empty_root_and_its_scriptlets_manage_the_service() -> Result<()> {
+    let machine = bare_machine("rpm")?;
+    let run = |script: &str| shell(&machine, script);
+    let directory = tempfile::tempdir()?;
+
+    let mut install = Command::new("sh");
+    install.args(["-euxc", INSTALL_RPM]).current_dir(&directory).env("HOME_ON_MACHINE", machine.file("/root"));
+    let version = run_command(&mut install)?;
+    ensure!(version == run_command(Command::new(Parts::e2d()?).arg("--version"))?, "{version}");
+
+    // The machine has no dnf. A scriptlet's argument is the number of installed versions.
+    let unpack = "tar --extract --file rpm-files.tar --no-overwrite-dir --directory /";
+    run(&format!("dnf() {{ {unpack}; sh post 1; }}\n{}", guide_block("dnf install")?))?;
+    follow_guide(&machine, START_SERVICE)?;
+    ensure!(run("/usr/lib/e2d/etcd/etcdctl put hello world")? == "OK");
+
+    let before = processes(&machine)?;
+    run(&format!("{unpack}; sh post 2; sh preun 1"))?;
+    wait_for_installed_binary(&machine)?;
+    ensure!(processes(&machine)? == before, "the upgrade restarted e2d or etcd");
+
+    run("sh preun 0; test -s /var/lib/etcd/data/member/snap/db; ! busybox pidof e2d etcd")?;
+    machine.passed()
+}
+
 #[test]
 fn debian_package_serves_backs_up_restores_and_upgrades() -> Result<()> {
-    let machine = machine("deb")?;
-    let run = |script: &str| shell(&machine, script);
-    follow_guide(&machine, "./e2d_")?;
+    let machine = bare_machine("deb")?;
+    let run = |script: &str| shell(&machine, &format!("PATH=$PATH:/usr/lib/e2d/etcd; {script}"));
+    follow_guide(&machine, DEBIAN_PACKAGES)?;
     let state = run("systemctl show --property=ActiveState,UnitFileState --value e2d")?;
     ensure!(state == "inactive\ndisabled", "{state}");
     run("ls /usr/share/man/man1/e2d-run.1.gz /usr/share/bash-completion/completions/e2d")?;
 
-    follow_guide(&machine, "systemctl enable --now e2d")?;
+    follow_guide(&machine, START_SERVICE)?;
     run("etcdctl put k/1 snapshot; e2d snapshot save --data-dir /var/lib/etcd/data; etcdctl put k/2 delta")?;
     run("systemctl stop e2d; rm -r /var/lib/etcd/data; systemctl start e2d")?;
     let values = || run("etcdctl get --prefix k/ --print-value-only");
@@ -55,10 +163,8 @@ fn debian_package_serves_backs_up_restores_and_upgrades() -> Result<()> {
 
     let before = processes(&machine)?;
     run("dpkg --install e2d_*.deb")?;
-    wait_for(TIMEOUT, "e2d to run the new binary", || {
-        run("test /proc/$(systemctl show --property=MainPID --value e2d)/exe -ef /usr/bin/e2d
-             e2d snapshot save --data-dir /var/lib/etcd/data")
-    })?;
+    wait_for_installed_binary(&machine)?;
+    wait_for(TIMEOUT, "a snapshot", || run("e2d snapshot save --data-dir /var/lib/etcd/data"))?;
     ensure!(processes(&machine)? == before, "the upgrade restarted e2d or etcd");
 
     run("dpkg --purge e2d; test ! -e /usr/bin/e2d; test -s /var/lib/etcd/data/member/snap/db")?;
@@ -71,7 +177,7 @@ fn debian_package_serves_backs_up_restores_and_upgrades() -> Result<()> {
 #[test]
 fn control_plane_package_installs_and_uninstalls() -> Result<()> {
     let machine = machine("deb-control-plane")?;
-    follow_guide(&machine, "./control-plane_")?;
+    follow_guide(&machine, CONTROLLER_PACKAGES)?;
     shell(&machine, "control-plane --version; id kube-apiserver; ls /usr/share/man/man1/control-plane-boot.1.gz")?;
     for unit in ["kube-apiserver", "aws-iam-authenticator"] {
         let protection = shell(&machine, &format!("systemctl show --property=ProtectSystem --value {unit}"))?;
@@ -86,7 +192,7 @@ fn control_plane_package_installs_and_uninstalls() -> Result<()> {
 fn tarball_installs_a_working_service() -> Result<()> {
     let machine = machine("tarball")?;
     follow_guide(&machine, "--file e2d-")?;
-    follow_guide(&machine, "systemctl enable --now e2d")?;
+    follow_guide(&machine, START_SERVICE)?;
     ensure!(shell(&machine, "etcdctl put hello world")? == "OK");
     machine.passed()
 }
@@ -150,7 +256,7 @@ const DATADOG_REPOSITORY: &str = r#"mkdir -p package/DEBIAN package/usr/lib/syst
 fn install_script_adds_a_signed_datadog_agent_and_survives_a_bad_signature() -> Result<()> {
     let machine = machine("datadog")?;
     let directory = tempfile::tempdir()?;
-    let mut build = std::process::Command::new("sh");
+    let mut build = Command::new("sh");
     build.args(["-euc", DATADOG_REPOSITORY]).current_dir(&directory).env("ARCHIVE", machine.file("/root/datadog.tar"));
     run_command(&mut build)?;
     let run = |script: &str| shell(&machine, script);
