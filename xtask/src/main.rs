@@ -4,6 +4,7 @@
 //! success, 1 failure, 2 usage.
 
 mod api;
+mod arch;
 mod bench;
 mod book;
 mod build;
@@ -67,8 +68,11 @@ enum Task {
         /// Parts to install [default: all but the older versions of Kubernetes and glibc].
         names: Vec<Part>,
     },
-    /// Builds tarballs and Debian packages in target/release/packages.
+    /// Builds every release artifact for one architecture in target/release/packages.
     Package {
+        /// The architecture to build for. Defaults to this machine's, or to that of --binaries.
+        #[arg(long)]
+        arch: Option<arch::Arch>,
         /// Packages the existing binaries in DIR, such as target/debug, into DIR/packages.
         #[arg(long, value_name = "DIR")]
         binaries: Option<Utf8PathBuf>,
@@ -140,7 +144,7 @@ fn run(task: Task) -> Result<ExitCode> {
         Task::Up { control_plane: true, .. } => up::aws::run_control_plane(&workspace),
         Task::Up { nodes, etcd, keep, .. } => up::run(&workspace, nodes.parse()?, etcd, keep),
         Task::Parts { names } => Ok(parts::run(&workspace, &names)),
-        Task::Package { binaries } => package::run(&workspace, binaries.as_deref()),
+        Task::Package { arch, binaries } => package::run(&workspace, arch, binaries.as_deref()),
         Task::Test(options) => test::run(&workspace, &options),
         Task::Check => check::run(&workspace),
         Task::Fix => fix::run(&workspace),

@@ -14,6 +14,7 @@ mod kubernetes;
 mod lock;
 mod machine;
 mod npm;
+mod packaging;
 mod prebuilt;
 mod prometheus;
 mod python;
@@ -28,9 +29,10 @@ use anyhow::{Context, Result};
 use clap::ValueEnum;
 use std::process::{Command, ExitCode};
 
-pub(crate) use golang::has_go;
+pub(crate) use etcd::{bundled_etcd, bundled_etcd_module};
+pub(crate) use golang::{has_go, static_go_env};
 pub(crate) use kubernetes::{MINORS, install_conformance_for};
-pub(crate) use tools::{deb, deny, nextest};
+pub(crate) use tools::{deny, nextest};
 
 /// A program, or a few that belong together.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -93,7 +95,13 @@ pub(crate) enum Part {
     IamSimulate,
     CargoNextest,
     CargoDeny,
-    CargoDeb,
+    CargoAbout,
+    CargoZigbuild,
+    #[value(alias = "cargo-deb")]
+    DpkgDeb,
+    Rpm,
+    Syft,
+    QemuUser,
 }
 
 /// A minor version of etcd that e2d supports.
@@ -237,10 +245,12 @@ pub(crate) fn install(workspace: &Workspace, part: Part) -> Result<Installed> {
         }
         Part::CargoNextest => tools::install(workspace, &tools::NEXTEST),
         Part::CargoDeny => tools::install(workspace, &tools::DENY),
-        Part::CargoDeb => {
-            debian::install("dpkg-shlibdeps", || true, &["dpkg-dev"])?;
-            tools::install(workspace, &tools::DEB)
-        }
+        Part::CargoAbout => tools::install(workspace, &tools::ABOUT),
+        Part::CargoZigbuild => python::install(workspace, "cargo-zigbuild", "cargo-zigbuild", packaging::USAGE),
+        Part::DpkgDeb => packaged("dpkg-deb", "dpkg", "--version", packaging::USAGE),
+        Part::Rpm => packaged("rpmbuild", "rpm", "--version", packaging::USAGE),
+        Part::Syft => packaging::install_syft(workspace),
+        Part::QemuUser => packaging::install_qemu_user(),
     }
 }
 

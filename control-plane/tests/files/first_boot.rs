@@ -35,7 +35,7 @@ fn every_package_format_has_every_unit() {
     let script = r#"set -x; tar xf package.tar
         for unit in $(cd "$repo/deploy/systemd" && ls *.service *.timer *.d/*); do
             cmp "$repo/deploy/systemd/$unit" usr/lib/systemd/system/$unit
-            grep -F "\"$unit\"" "$repo/xtask/src/package.rs"
+            grep -F "\"$unit\"" "$repo/xtask/src/package/stage.rs"
             if grep WantedBy usr/lib/systemd/system/$unit; then grep -F $unit "$repo"/deploy/debian/*/prerm; fi
         done"#;
     project.check(&format!("repo='{REPOSITORY}'; {script}"), 0);

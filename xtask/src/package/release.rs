@@ -1,5 +1,6 @@
 //! The version and commit that name a package. They come from the binary, which may be older than the checkout.
 
+use crate::arch::Arch;
 use crate::program::read;
 use anyhow::{Context, Result};
 use camino::Utf8Path;
@@ -13,14 +14,14 @@ pub(super) struct Release {
     pub(super) commit: String,
     /// Unix time of the commit.
     #[serde(skip)]
-    time: u64,
+    pub(super) time: u64,
 }
 
 impl Release {
     /// Reads the version and commit from `binary`. The time is `SOURCE_DATE_EPOCH` if that is set, and otherwise the
     /// commit's. For a dirty build or without Git history, it is the current time.
-    pub(super) fn of(binary: &Utf8Path, repository: &Utf8Path) -> Result<Self> {
-        let json = read(Command::new(binary).args(["version", "--output", "json"]))?;
+    pub(super) fn of(binary: &Utf8Path, arch: Arch, repository: &Utf8Path) -> Result<Self> {
+        let json = read(arch.command(binary).args(["version", "--output", "json"]))?;
         let release: Self =
             serde_json::from_str(&json).with_context(|| format!("{binary} reports no commit; rebuild it"))?;
         let committed = || {
@@ -34,10 +35,14 @@ impl Release {
         Ok(Self { time, ..release })
     }
 
-    /// Commit IDs have no order, so the time comes first: apt must treat a later build as an upgrade.
-    pub(super) fn debian_version(&self) -> String {
+    /// Commit IDs have no order, so the time comes first: apt and dnf must treat a later build as an upgrade.
+    pub(super) fn package_version(&self) -> String {
         let Self { version, commit, time } = self;
-        format!("{}+git{time}.{}-1", version.replace('-', "~"), commit.replace('-', "."))
+        format!("{}+git{time}.{}", version.replace('-', "~"), commit.replace('-', "."))
+    }
+
+    pub(super) fn debian_version(&self) -> String {
+        format!("{}-1", self.package_version())
     }
 }
 

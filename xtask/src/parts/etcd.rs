@@ -4,7 +4,8 @@
 
 use super::golang::{self, build_if_stale};
 use super::lock::Lock;
-use super::{EtcdVersion, Installed, debian, parse_version};
+use super::{EtcdVersion, Installed, debian, packaging, parse_version};
+use crate::arch::Arch;
 use crate::program::read;
 use crate::workspace::Workspace;
 use anyhow::{Context, Result, bail};
@@ -43,6 +44,22 @@ pub(super) fn install_packaged(workspace: &Workspace, version: EtcdVersion) -> R
 /// Builds etcd, etcdctl and etcdutl.
 pub(super) fn install_built(workspace: &Workspace, version: EtcdVersion) -> Result<Installed> {
     describe(&golang::build(workspace, &format!("etcd-{}", version.name()), &BINARIES)?, version)
+}
+
+/// The Go module that pins the etcd which releases carry.
+pub(crate) fn bundled_etcd_module(workspace: &Workspace) -> Utf8PathBuf {
+    workspace.root.join(format!("tests/parts/etcd-{}", EtcdVersion::DEFAULT.name()))
+}
+
+/// Builds the default version as static binaries, like etcd's own releases.
+pub(crate) fn bundled_etcd(workspace: &Workspace, arch: Arch) -> Result<Installed> {
+    let name = format!("bundled-etcd-{}", arch.name());
+    let source = bundled_etcd_module(workspace);
+    let env = golang::static_go_env(arch);
+    let dir = golang::build_with_env(&source, workspace.parts().join(&name), &BINARIES, "", &env)?;
+
+    let version = parse_version(&read(arch.command(&dir.join("etcd")).arg("--version"))?);
+    Ok(Installed { name, version, path: dir.into(), usage: packaging::USAGE })
 }
 
 fn describe(dir: &Utf8Path, version: EtcdVersion) -> Result<Installed> {

@@ -4,6 +4,7 @@
 //! unchanged parts are not rebuilt. Binaries are replaced by rename, which leaves running processes intact.
 
 use super::lock::Lock;
+use crate::arch::Arch;
 use crate::out;
 use crate::program::{find, read, run};
 use crate::workspace::Workspace;
@@ -50,6 +51,22 @@ pub(super) fn build_from(
     binaries: &[(&str, &str)],
     ldflags: &str,
 ) -> Result<Utf8PathBuf> {
+    build_with_env(source, dir, binaries, ldflags, &[])
+}
+
+/// The environment in which Go builds static binaries that run on every CPU of `arch`.
+pub(crate) fn static_go_env(arch: Arch) -> [(&'static str, &'static str); 4] {
+    [("CGO_ENABLED", "0"), ("GOARCH", arch.name()), ("GOAMD64", "v1"), ("GOARM64", "v8.0")]
+}
+
+/// Like `build_from`. The stamp does not record `env`, so each environment needs its own `dir`.
+pub(super) fn build_with_env(
+    source: &Utf8Path,
+    dir: Utf8PathBuf,
+    binaries: &[(&str, &str)],
+    ldflags: &str,
+    env: &[(&str, &str)],
+) -> Result<Utf8PathBuf> {
     let ldflags = format!("{LINKER_FLAGS} {ldflags}");
     let ldflags = ldflags.trim();
     let inputs = build_inputs(&go_version(source)?, ldflags, source)?;
@@ -60,6 +77,7 @@ pub(super) fn build_from(
             let temporary = dir.join(format!(".{binary}.new"));
             let is_test = Utf8Path::new(binary).extension() == Some("test");
             let mut build = Command::new("go");
+            build.envs(env.iter().copied());
             build.args(if is_test { &["test", "-c", "-vet=off"][..] } else { &["build"] }).args(FLAGS);
             run(build.args([ldflags, "-o", temporary.as_str()]).args(package.split(' ')).current_dir(source))?;
             fs_err::rename(temporary, dir.join(binary))?;
@@ -71,7 +89,7 @@ pub(super) fn build_from(
 
 /// Returns the Go version that builds the module in `source`. Fails if Go is missing or too old.
 fn go_version(source: &Utf8Path) -> Result<String> {
-    let hint = "install Go 1.21 or newer (https://go.dev/dl/), or use etcd 3.4, which does not need Go";
+    let hint = "install Go 1.21 or newer (https://go.dev/dl/); to run or test without it, use etcd 3.4";
     if !has_go() {
         bail!("Go is missing: {hint}");
     }

@@ -56,19 +56,14 @@ pub(super) const DENY: Tool = Tool {
     usage: "cargo xtask check",
 };
 
-/// Builds Debian packages. Without default features it compresses with the system's `xz`, which is optimized.
-pub(super) const DEB: Tool = Tool {
-    name: "cargo-deb",
-    version: "3.8.0",
+/// Lists the crates of a product, and their licenses.
+pub(super) const ABOUT: Tool = Tool {
+    name: "cargo-about",
+    version: "0.9.3",
     prebuilt: None,
-    arguments: &["--no-default-features"],
+    arguments: &["--features", "cli"],
     usage: "cargo xtask package",
 };
-
-/// The installed `cargo-deb`.
-pub(crate) fn deb(workspace: &Workspace) -> Command {
-    Command::new(path(workspace, &DEB))
-}
 
 /// The installed `cargo-nextest`.
 pub(crate) fn nextest(workspace: &Workspace) -> Command {
