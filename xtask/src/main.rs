@@ -22,6 +22,7 @@ mod package;
 mod parts;
 mod platforms;
 mod program;
+mod release;
 mod sim;
 mod tally;
 mod test;
@@ -77,6 +78,8 @@ enum Task {
         #[arg(long, value_name = "DIR")]
         binaries: Option<Utf8PathBuf>,
     },
+    /// Publishes the packages of both architectures as a GitHub release and as images.
+    Release(release::Options),
     /// Runs the default tier of tests, and reports what it left out.
     Test(test::Options),
     /// Runs linters and other static checks.
@@ -145,6 +148,7 @@ fn run(task: Task) -> Result<ExitCode> {
         Task::Up { nodes, etcd, keep, .. } => up::run(&workspace, nodes.parse()?, etcd, keep),
         Task::Parts { names } => Ok(parts::run(&workspace, &names)),
         Task::Package { arch, binaries } => package::run(&workspace, arch, binaries.as_deref()),
+        Task::Release(options) => release::run(&workspace, &options),
         Task::Test(options) => test::run(&workspace, &options),
         Task::Check => check::run(&workspace),
         Task::Fix => fix::run(&workspace),

@@ -54,6 +54,8 @@ pub(crate) enum Part {
     Mdbook,
     MdbookMermaid,
     Lychee,
+    Gh,
+    Skopeo,
     #[value(name = "etcd-3.4")]
     Etcd34,
     #[value(name = "etcd-3.5")]
@@ -204,6 +206,8 @@ pub(crate) fn install(workspace: &Workspace, part: Part) -> Result<Installed> {
         Part::Mdbook => tools::install(workspace, &tools::MDBOOK),
         Part::MdbookMermaid => tools::install(workspace, &tools::MDBOOK_MERMAID),
         Part::Lychee => tools::install(workspace, &tools::LYCHEE),
+        Part::Gh => packaged("gh", "gh", "--version", "cargo xtask release"),
+        Part::Skopeo => packaged("skopeo", "skopeo", "--version", "cargo xtask release"),
         Part::Etcd34 => etcd::install_packaged(workspace, EtcdVersion::V3_4),
         Part::Etcd35 => etcd::install_built(workspace, EtcdVersion::V3_5),
         Part::Etcd36 => etcd::install_built(workspace, EtcdVersion::V3_6),

@@ -22,6 +22,7 @@ pub(crate) struct Workspace {
 #[derive(Debug, Deserialize)]
 pub(crate) struct Package {
     pub(crate) name: String,
+    pub(crate) version: String,
     pub(crate) manifest_path: Utf8PathBuf,
     pub(crate) dependencies: Vec<Dependency>,
 }

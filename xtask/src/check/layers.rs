@@ -130,6 +130,7 @@ mod tests {
     fn a_forbidden_dependency_is_reported_with_its_manifest() {
         let package = |dependency: Dependency| Package {
             name: "e2d-core".into(),
+            version: "0.1.0".into(),
             manifest_path: "/r/e2d/core/Cargo.toml".into(),
             dependencies: vec![dependency],
         };
