@@ -14,6 +14,7 @@ mod python;
 mod sizes;
 mod tiers;
 mod tree;
+mod workflows;
 
 use crate::out;
 use crate::parts::{self, Part};
@@ -80,6 +81,7 @@ pub(crate) fn failures(workspace: &Workspace) -> Result<Vec<&'static str>> {
     record("reason codes", codes::check(&tree));
     record("test tiers", Ok(tiers::check(&tree)));
     record("shellcheck", linters::shellcheck(workspace, &tree));
+    record("workflows", workflows::check(workspace, &tree));
     record("ruff", python::ruff(workspace, &tree));
     record("mypy", python::mypy(workspace, &tree));
     record("cfn-lint", linters::cfn_lint(workspace, &tree));

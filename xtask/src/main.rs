@@ -3,6 +3,7 @@
 //! They need only Rust, and install or name anything else. Data goes to stdout, diagnostics to stderr. Exit codes: 0
 //! success, 1 failure, 2 usage.
 
+mod advisories;
 mod api;
 mod arch;
 mod bench;
@@ -84,6 +85,8 @@ enum Task {
     Test(test::Options),
     /// Runs linters and other static checks.
     Check,
+    /// Checks the Rust dependencies for security advisories; downloads the database.
+    Advisories,
     /// Applies clippy fixes, formats, and regenerates the reference pages.
     Fix,
     /// Builds the manual as a website in target/book, and checks its links.
@@ -151,6 +154,7 @@ fn run(task: Task) -> Result<ExitCode> {
         Task::Release(options) => release::run(&workspace, &options),
         Task::Test(options) => test::run(&workspace, &options),
         Task::Check => check::run(&workspace),
+        Task::Advisories => advisories::run(&workspace),
         Task::Fix => fix::run(&workspace),
         Task::Book(options) => book::run(&workspace, &options),
         Task::Api(options) => api::run(&workspace, &options),

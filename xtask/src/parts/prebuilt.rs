@@ -32,6 +32,14 @@ pub(super) const TRAEFIK: Binary = Binary {
     usage: "called by tests, in a Pod",
 };
 
+pub(super) const ACTIONLINT: Binary = Binary {
+    name: "actionlint",
+    conda_package: "actionlint=1.7.12",
+    go_package: "github.com/rhysd/actionlint/cmd/actionlint",
+    version_arguments: &["-version"],
+    usage: "cargo xtask check",
+};
+
 pub(super) fn install(workspace: &Workspace, binary: &Binary) -> Result<Installed> {
     let name = binary.name;
     let directory = workspace.parts().join(name);

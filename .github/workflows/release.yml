@@ -1,0 +1,65 @@
+name: Release
+
+on:
+  push:
+    tags: ["v[0-9]*"]
+
+permissions:
+  contents: read
+
+concurrency: release-${{ github.ref }}
+
+jobs:
+  tag:
+    uses: ./.github/workflows/xtask.yml
+    with:
+      command: release "$GITHUB_REF_NAME" --check
+      minutes: 30
+
+  ci:
+    needs: tag
+    uses: ./.github/workflows/xtask.yml
+    with:
+      command: ci
+      cache: true
+
+  # No cache, so that the artifacts contain nothing from other runs.
+  package:
+    needs: tag
+    strategy:
+      fail-fast: false
+      matrix:
+        arch: [amd64, arm64]
+    uses: ./.github/workflows/xtask.yml
+    with:
+      command: package --arch ${{ matrix.arch }}
+      artifact: ${{ matrix.arch }}
+
+  # Only this job can write. It uses the runner's own rustup, gh and skopeo, and compiles only xtask.
+  publish:
+    needs: [ci, package]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    permissions:
+      contents: write
+      packages: write
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          persist-credentials: false
+
+      - uses: actions/download-artifact@v8
+        with:
+          path: target/artifacts
+
+      # Compiles xtask before the token is in the environment.
+      - run: cargo xtask parts gh skopeo
+
+      - run: >-
+          cargo xtask release "$GITHUB_REF_NAME"
+          --packages target/artifacts/amd64 --packages target/artifacts/arm64
+          --repository "$GITHUB_REPOSITORY"
+          --registry "ghcr.io/$GITHUB_REPOSITORY_OWNER" --registry-user "$GITHUB_ACTOR"
+        env:
+          GH_TOKEN: ${{ github.token }}
+          REGISTRY_PASSWORD: ${{ github.token }}

@@ -1,0 +1,90 @@
+# Runs one xtask command as root on Debian 12, whose packages and root file systems the tests are built on.
+name: xtask
+
+on:
+  workflow_call:
+    inputs:
+      command:
+        description: Arguments of `cargo xtask`. A shell interprets them, so pass no untrusted text.
+        type: string
+        required: true
+      minutes:
+        description: Timeout. GitHub stops a hosted job after 360.
+        type: number
+        default: 180
+      cache:
+        description: Reuses the parts and compiled dependencies of earlier runs.
+        type: boolean
+        default: false
+      artifact:
+        description: Uploads target/release/packages under this name.
+        type: string
+        default: ""
+
+permissions:
+  contents: read
+
+jobs:
+  xtask:
+    runs-on: ${{ vars.E2D_RUNNER || 'ubuntu-24.04' }}
+    timeout-minutes: ${{ inputs.minutes }}
+    container:
+      image: rust:1.95.0-bookworm
+      # Tests create namespaces and mounts, expect orphans to be reaped, and give each machine a top-level cgroup.
+      options: --privileged --init --cgroupns=host
+      volumes:
+        # Docker's own /dev lacks new loop devices, and limits /dev/shm to 64 MB.
+        - /dev:/dev
+        # Machines are overlays, whose upper directory cannot be on the container's overlay.
+        - /tmp
+    env:
+      CARGO_INCREMENTAL: "0"
+      CARGO_PROFILE_DEV_DEBUG: "false"
+      # The checkout belongs to the runner's user, not to root.
+      GIT_CONFIG_COUNT: "1"
+      GIT_CONFIG_KEY_0: safe.directory
+      GIT_CONFIG_VALUE_0: "*"
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          # The upgrade tests build earlier releases.
+          fetch-depth: 0
+          persist-credentials: false
+
+      - uses: actions/setup-go@v6
+        with:
+          go-version: "1.26"
+          check-latest: true
+          cache: false
+
+      - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476
+        with:
+          micromamba-version: 2.9.0-0
+          init-shell: none
+
+      - if: inputs.cache
+        uses: actions/cache@v5
+        with:
+          key: ${{ inputs.command }}-${{ hashFiles('Cargo.*', 'rust-toolchain.toml', 'tests/parts/**', 'xtask/src/parts/**') }}
+          path: |
+            ~/.cache/e2d
+            /usr/local/cargo/registry
+            target/debug
+
+      # The image has no /etc/machine-id until systemd is installed.
+      - run: cargo xtask parts systemd
+
+      - run: cargo xtask ${{ inputs.command }}
+        env:
+          # setup-go sets `local`, which fails if a part requires a newer Go.
+          GOTOOLCHAIN: auto
+
+      - if: inputs.artifact != ''
+        uses: actions/upload-artifact@v7
+        with:
+          name: ${{ inputs.artifact }}
+          path: target/release/packages
+          if-no-files-found: error
+          compression-level: 0
+          overwrite: true
+          retention-days: 14

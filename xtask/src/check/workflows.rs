@@ -1,0 +1,51 @@
+//! Checks the GitHub workflows: actionlint accepts them, and they use the pinned Rust.
+
+use super::tree::{SourceFile, Tree};
+use super::{Finding, run_tool};
+use crate::parts::{self, Part};
+use crate::workspace::Workspace;
+use anyhow::Result;
+use std::process::Command;
+
+pub(super) fn check(workspace: &Workspace, tree: &Tree) -> Result<Vec<Finding>> {
+    let mut actionlint = Command::new(parts::install(workspace, Part::Actionlint)?.path);
+    run_tool(actionlint.args(workflows(tree).map(|file| &file.path)).current_dir(&workspace.root))?;
+
+    Ok(outdated_images(tree))
+}
+
+fn workflows(tree: &Tree) -> impl Iterator<Item = &SourceFile> {
+    tree.files.iter().filter(|file| file.path.starts_with(".github/workflows"))
+}
+
+fn outdated_images(tree: &Tree) -> Vec<Finding> {
+    let toolchain = tree.file("rust-toolchain.toml").map_or("", |file| &file.text);
+
+    let mut findings = Vec::new();
+    for file in workflows(tree) {
+        for tag in file.text.lines().filter_map(|line| line.trim().strip_prefix("image: rust:")) {
+            let (version, _) = tag.split_once('-').unwrap_or((tag, ""));
+            if !toolchain.contains(&format!("\"{version}\"")) {
+                findings.push(Finding::new(file.path.as_str(), format!("rust:{tag} differs from rust-toolchain.toml")));
+            }
+        }
+    }
+    findings
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_image_with_another_rust_is_reported() {
+        let findings = outdated_images(&Tree::of(&[
+            ("rust-toolchain.toml", "channel = \"1.2.0\""),
+            (".github/workflows/new.yml", "  image: rust:1.2.0-bookworm"),
+            (".github/workflows/old.yml", "  image: rust:1.1.0-bookworm"),
+        ]));
+
+        let locations: Vec<&str> = findings.iter().map(|finding| finding.location.as_str()).collect();
+        assert_eq!(locations, [".github/workflows/old.yml"]);
+    }
+}
