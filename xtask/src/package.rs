@@ -6,6 +6,7 @@ mod artifacts;
 mod compile;
 mod elf;
 mod formats;
+mod image;
 mod notices;
 mod release;
 mod sbom;
@@ -71,6 +72,7 @@ fn install_tools(workspace: &Workspace, arch: Arch) -> Result<()> {
         parts::install(workspace, Part::QemuUser)?;
     }
     parts::bundled_etcd(workspace, arch)?;
+    parts::base_layer(workspace, arch)?;
     parts::ensure(workspace, &[Part::DpkgDeb, Part::Rpm, Part::CargoAbout, Part::Syft]).map(drop)
 }
 
@@ -110,7 +112,7 @@ fn write_artifacts(job: &Job<'_>) -> Result<()> {
 
     formats::bundle(job)?;
     formats::rpm(job)?;
-    Ok(())
+    image::build(job)
 }
 
 /// Writes a package's SBOM, and a copy of its notices that can be read without unpacking it.

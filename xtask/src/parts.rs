@@ -4,6 +4,7 @@
 //! cargo, pip, conda-forge), pinned where the version matters. No service is started, and etcd stays in the cache
 //! directory.
 
+mod base_layer;
 mod conda;
 mod debian;
 mod etcd;
@@ -29,6 +30,7 @@ use anyhow::{Context, Result};
 use clap::ValueEnum;
 use std::process::{Command, ExitCode};
 
+pub(crate) use base_layer::base_layer;
 pub(crate) use etcd::{bundled_etcd, bundled_etcd_module};
 pub(crate) use golang::{has_go, static_go_env};
 pub(crate) use kubernetes::{MINORS, install_conformance_for};
@@ -103,6 +105,7 @@ pub(crate) enum Part {
     #[value(alias = "cargo-deb")]
     DpkgDeb,
     Rpm,
+    Umoci,
     Syft,
     QemuUser,
 }
@@ -254,6 +257,7 @@ pub(crate) fn install(workspace: &Workspace, part: Part) -> Result<Installed> {
         Part::CargoAbout => tools::install(workspace, &tools::ABOUT),
         Part::CargoZigbuild => python::install(workspace, "cargo-zigbuild", "cargo-zigbuild", packaging::USAGE),
         Part::DpkgDeb => packaged("dpkg-deb", "dpkg", "--version", packaging::USAGE),
+        Part::Umoci => packaged("umoci", "umoci", "--version", packaging::USAGE),
         Part::Rpm => packaged("rpmbuild", "rpm", "--version", packaging::USAGE),
         Part::Syft => packaging::install_syft(workspace),
         Part::QemuUser => packaging::install_qemu_user(),
