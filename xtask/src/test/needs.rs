@@ -156,7 +156,10 @@ const NEEDS: &[(Need, &[Tests])] = &[
     (Need::Part(Part::Prometheus), &[("e2d-tests-etcd::netns", "monitoring::slow::")]),
     (Need::Part(Part::Moto), &[("e2d-tests-stack::templates", "slow::lint::")]),
     (Need::Part(Part::IamSimulate), &[LIFECYCLE, ("e2d-tests-stack::templates", "slow::permissions::")]),
-    (Need::Packages, &[("e2d-tests-kube::", "packages::"), ("e2d-tests-stack::netns", "etcd_template::")]),
+    (
+        Need::Packages,
+        &[("e2d-tests-kube::", "packages::"), ("e2d-tests-stack::netns", "etcd_template::|workstation_image::")],
+    ),
 ];
 
 /// Returns the prerequisites of these tests (binary ID and name), each with a nextest filter for the tests that need

@@ -1,5 +1,6 @@
 //! The packages, installed on a clean systemd machine that cannot see the checkout.
 
+mod images;
 mod upgrades;
 
 use anyhow::{Context, Result, ensure};

@@ -13,6 +13,7 @@ mod slow {
     mod released;
     mod releases;
     mod restrictions;
+    mod workstation_image;
 }
 
 use account::{DOWN, UP, assert_error, changes, with_edit};
