@@ -132,7 +132,6 @@ webhooks:
     matchExpressions:
     - {key: eks.amazonaws.com/skip-pod-identity-webhook, operator: DoesNotExist}
   # With Fail, no Pod could start while the webhook is down, including its own and the CNI's.
-  # The policy below refuses only the Pods that need it.
   failurePolicy: Ignore
   timeoutSeconds: 5
   # Covers the sidecars that later webhooks add.
@@ -140,46 +139,33 @@ webhooks:
   sideEffects: None
   # It answers with no other version.
   admissionReviewVersions: [v1beta1]
----
-# The API server evaluates this once for each service account in the Pod's namespace.
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicy
-metadata:
-  name: pod-identity-webhook
-spec:
-  paramKind: {apiVersion: v1, kind: ServiceAccount}
-  # Applies only if the policy cannot be evaluated.
-  failurePolicy: Ignore
-  matchConstraints:
-    resourceRules:
-    - {operations: [CREATE], apiGroups: [""], apiVersions: [v1], resources: [pods], scope: "*"}
-    matchPolicy: Equivalent
-    namespaceSelector:
-      matchExpressions:
-      - {key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system]}
-    objectSelector:
-      matchExpressions:
-      - {key: eks.amazonaws.com/skip-pod-identity-webhook, operator: DoesNotExist}
+# Refuses the Pods that may have a role while the webhook is down. An admission policy could read the role from its
+# parameter, but then no aggregated API server would become ready without permission to list service accounts.
+- name: required.pod-identity-webhook.amazonaws.com
+  clientConfig:
+    service: {name: pod-identity-webhook, namespace: kube-system, path: /mutate, port: 443}
+    caBundle: "${tls.certificate}"
+  rules:
+  - {operations: [CREATE], apiGroups: [""], apiVersions: [v1], resources: [pods]}
+  namespaceSelector:
+    matchExpressions:
+    - {key: kubernetes.io/metadata.name, operator: NotIn, values: [kube-system]}
+    - {key: control-plane.e2d/pod-identity, operator: NotIn, values: [optional]}
+  objectSelector:
+    matchExpressions:
+    - {key: eks.amazonaws.com/skip-pod-identity-webhook, operator: DoesNotExist}
   matchConditions:
-  - name: has-iam-role
+  - name: has-own-service-account
+    expression: object.spec.?serviceAccountName.orValue('default') != 'default'
+  # A CNI uses the host's network, and the webhook cannot start without it.
+  - name: uses-pod-network
+    expression: "!object.spec.?hostNetwork.orValue(false)"
+  - name: has-no-token
     expression: >-
-      params.metadata.name == object.spec.?serviceAccountName.orValue('') &&
-      params.metadata.?annotations[?'eks.amazonaws.com/role-arn'].orValue('') != ''
-  validations:
-  - reason: Forbidden
-    message: >-
-      the service account has an IAM role, but the webhook gave the Pod no token; try again once
-      `kubectl -n kube-system get deployment pod-identity-webhook` shows a ready replica
-    expression: >-
-      object.spec.?volumes.orValue([]).exists(volume, volume.name == 'aws-iam-token') ||
-      object.spec.containers.exists(container,
+      !object.spec.?volumes.orValue([]).exists(volume, volume.name == 'aws-iam-token') &&
+      !object.spec.containers.exists(container,
       container.?env.orValue([]).exists(variable, variable.name == 'AWS_WEB_IDENTITY_TOKEN_FILE'))
----
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicyBinding
-metadata:
-  name: pod-identity-webhook
-spec:
-  policyName: pod-identity-webhook
-  paramRef: {selector: {}, parameterNotFoundAction: Allow}
-  validationActions: [Deny]
+  failurePolicy: Fail
+  timeoutSeconds: 5
+  sideEffects: None
+  admissionReviewVersions: [v1beta1]

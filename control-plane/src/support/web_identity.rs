@@ -31,8 +31,8 @@ impl RoleAccounts {
         self.0.is_empty()
     }
 
-    /// Whether a Pod or Pod template runs as one of these accounts.
-    pub(crate) fn covers(&self, namespace: &str, spec: &PodSpec) -> bool {
+    /// Whether a Pod runs as one of these accounts.
+    fn covers(&self, namespace: &str, spec: &PodSpec) -> bool {
         let name = spec.service_account_name.as_deref().unwrap_or("default");
         self.0.contains(&(namespace.to_owned(), name.to_owned()))
     }

@@ -111,3 +111,11 @@ fn coredns_keeps_its_immutable_selector_without_the_kube_dns_addon() {
         }
     }
 }
+
+/// Every aggregated API server watches the `paramKind` of every policy, and is not ready until it may list that kind.
+#[test]
+fn no_admission_policy_has_parameters() {
+    for object in Project::new().with("workload_identity", true).render("") {
+        assert!(object["spec"]["paramKind"].is_null(), "{}", object["metadata"]["name"]);
+    }
+}

@@ -1,8 +1,8 @@
 //! Repairs workloads after an outage of the Pod identity webhook.
 //!
-//! During the outage, the add-on's admission policy refuses Pods that would lack their token. Their controllers then
-//! back off for up to 1,000 seconds, so this module makes them retry. It also evicts the Pods that were admitted without
-//! a token: those in `kube-system`, and any in a restored cluster that predates the policy.
+//! During the outage, the API server refuses most Pods that have their own service account. Their controllers then back
+//! off for up to 1,000 seconds, so this module makes them retry. It also evicts the Pods that have a role and were
+//! admitted without a token, such as those in `kube-system`.
 
 use crate::code::Code;
 use crate::support::progress::Progress;
@@ -10,10 +10,9 @@ use crate::support::web_identity::{RoleAccounts, WEBHOOK};
 use crate::support::{kube_client, pods};
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::apps::v1::{DaemonSet, ReplicaSet, StatefulSet};
-use k8s_openapi::api::core::v1::{Pod, PodSpec};
+use k8s_openapi::api::core::v1::Pod;
 use kube::api::{ApiResource, DeleteParams, DynamicObject, EvictParams, ListParams, Patch, PatchParams, Preconditions};
 use kube::{Api, Client, ResourceExt as _, Result};
-use serde::Deserialize as _;
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
 
@@ -68,14 +67,15 @@ impl Repairs {
         }
         self.passes += 1;
 
+        for kind in workload_kinds() {
+            retry_workloads(client, &kind).await?;
+        }
+
         let accounts = RoleAccounts::list(client).await?;
         if accounts.is_empty() {
             return Ok(());
         }
 
-        for kind in workload_kinds() {
-            retry_workloads(client, &kind, &accounts).await?;
-        }
         for pod in accounts.pods_without_token(client).await? {
             if should_evict(&pod, recovered_at, Timestamp::now()) {
                 evict(client, &pod).await;
@@ -105,13 +105,11 @@ async fn ready_replicas(client: &Client) -> Result<Vec<Timestamp>> {
     kube_client::list_paged(&Api::namespaced(client.clone(), "kube-system"), params, ready_since).await
 }
 
-/// Touches the workloads that have an IAM role and too few Pods. A controller syncs a changed object at once.
-async fn retry_workloads(client: &Client, kind: &ApiResource, accounts: &RoleAccounts) -> Result<()> {
+/// Touches the workloads that have too few Pods. A controller syncs a changed object at once.
+async fn retry_workloads(client: &Client, kind: &ApiResource) -> Result<()> {
     let select = |workload: DynamicObject| {
         let namespace = workload.namespace()?;
-        let template = PodSpec::deserialize(&workload.data["spec"]["template"]["spec"]).ok()?;
-        let is_affected = accounts.covers(&namespace, &template) && is_missing_pods(&workload.data);
-        is_affected.then(|| (namespace, workload.name_any()))
+        is_missing_pods(&workload.data).then(|| (namespace, workload.name_any()))
     };
     let affected = kube_client::list_paged(&Api::all_with(client.clone(), kind), ListParams::default(), select).await?;
 

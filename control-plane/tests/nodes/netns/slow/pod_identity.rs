@@ -1,6 +1,5 @@
 //! An outage of the real Pod identity webhook, with the add-on's admission objects and the real workload controllers.
 
-use super::assert_forbidden;
 use crate::ec2::Ec2;
 use crate::netns::cluster::{Cluster, TIMEOUT};
 use anyhow::{Context as _, Result, ensure};
@@ -28,17 +27,19 @@ fn every_workload_has_its_token_after_an_outage_of_the_webhook() -> Result<()> {
         let _replica = cluster.start_replica(1)?;
 
         cluster.register("w1", 11, &[])?;
-        let mut configuration = addon_object("MutatingWebhookConfiguration")?;
-        let ca = ByteString(fs_err::read(scratch.path().join("pki/apiserver.crt"))?);
-        configuration["webhooks"][0]["clientConfig"] = json!({"url": "https://127.0.0.1:8443/mutate", "caBundle": ca});
-        cluster.create("", &configuration)?;
 
-        // As in a restored cluster that predates the policy.
+        // As in a restored cluster that predates the add-on.
         cluster.kubectl("create namespace restored")?;
         create_workloads(&cluster, "restored")?;
         wait_for_pods(&cluster, "restored", 0)?;
 
-        the_policy_refuses_only_pods_that_need_the_webhook(&cluster)?;
+        let mut configuration = addon_object("MutatingWebhookConfiguration")?;
+        let ca = ByteString(fs_err::read(scratch.path().join("pki/apiserver.crt"))?);
+        for webhook in configuration["webhooks"].as_array_mut().unwrap() {
+            webhook["clientConfig"] = json!({"url": "https://127.0.0.1:8443/mutate", "caBundle": ca});
+        }
+        cluster.create("", &configuration)?;
+        only_pods_that_may_need_the_webhook_are_refused(&cluster)?;
 
         let binary = Parts::locate()?.binary("pod-identity-webhook")?;
         let _webhook = scratch.spawn("webhook", &mut cluster.command(binary, WEBHOOK_FLAGS))?;
@@ -93,10 +94,8 @@ fn wait_for_pods(cluster: &Cluster<'_>, namespace: &str, with_token: usize) -> R
     })
 }
 
-fn the_policy_refuses_only_pods_that_need_the_webhook(cluster: &Cluster<'_>) -> Result<()> {
-    cluster.create("", &addon_object("ValidatingAdmissionPolicy")?)?;
-    cluster.create("", &addon_object("ValidatingAdmissionPolicyBinding")?)?;
-    wait_until(TIMEOUT, "the policy", || Ok(cluster.kubectl(&format!("{TRY_POD} --namespace restored")).is_err()))?;
+fn only_pods_that_may_need_the_webhook_are_refused(cluster: &Cluster<'_>) -> Result<()> {
+    wait_until(TIMEOUT, "a refusal", || Ok(cluster.kubectl(&format!("{TRY_POD} --namespace restored")).is_err()))?;
 
     // Each failed sync doubles a controller's backoff, as the events of a recovering cluster do.
     create_workloads(cluster, "default")?;
@@ -104,11 +103,17 @@ fn the_policy_refuses_only_pods_that_need_the_webhook(cluster: &Cluster<'_>) -> 
         cluster.kubectl(&format!("annotate {} --all --overwrite sync={sync}", KINDS.join(",")))?;
     }
     assert_eq!(cluster.kubectl("get pods --output name")?, "");
-    assert_forbidden(cluster.kubectl(TRY_POD));
+    let refusal = format!("{:#}", cluster.kubectl(TRY_POD).unwrap_err());
+    assert!(refusal.contains("required.pod-identity-webhook"), "{refusal}");
 
     cluster.kubectl("run no-role --image web")?;
     cluster.kubectl(&format!("{TRY_POD} --labels eks.amazonaws.com/skip-pod-identity-webhook=true"))?;
     cluster.kubectl(&format!("{TRY_POD} --env AWS_WEB_IDENTITY_TOKEN_FILE=/token"))?;
+    cluster.kubectl(&TRY_POD.replace(r#""db"}"#, r#""db","hostNetwork":true}"#))?;
+
+    cluster.kubectl("label namespace restored control-plane.e2d/pod-identity=optional")?;
+    wait_for(TIMEOUT, "the exemption", || cluster.kubectl(&format!("{TRY_POD} --namespace restored")))?;
+
     create_workloads(cluster, "kube-system")?;
     wait_for_pods(cluster, "kube-system", 0)
 }
