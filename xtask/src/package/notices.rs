@@ -5,7 +5,7 @@
 
 use crate::arch::Arch;
 use crate::parts::{self, Part};
-use crate::program::read;
+use crate::program::{cargo, read};
 use crate::workspace::Workspace;
 use anyhow::{Context, Result, ensure};
 use camino::{Utf8Path, Utf8PathBuf};
@@ -14,6 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 use std::process::Command;
 
+const ABOUT_CONFIG: &str = "deploy/notices/about.toml";
 const LEGAL_PREFIXES: [&str; 7] = ["LICENSE", "LICENCE", "UNLICENSE", "COPYING", "COPYRIGHT", "NOTICE", "PATENTS"];
 /// Directories whose contents are never linked in.
 const UNLINKED: [&str; 4] = ["tests", "testdata", "examples", "benches"];
@@ -52,9 +53,19 @@ impl Crates {
         let package = workspace.package(product).with_context(|| format!("the workspace has no {product}"))?;
         let mut about = Command::new(parts::install(workspace, Part::CargoAbout)?.path);
         about.args(["generate", "--locked", "--fail", "--format", "json", "--target", &arch.rust_target()]);
-        about.args(["--config", "deploy/notices/about.toml", "--manifest-path"]).arg(&package.manifest_path);
+        about.args(["--config", ABOUT_CONFIG, "--manifest-path"]).arg(&package.manifest_path);
+        about.current_dir(&workspace.root);
 
-        let json = read(about.current_dir(&workspace.root))?;
+        // cargo-about takes most of a minute, and tests package often. `cargo tree` quickly tells whether the crates
+        // have changed, and unpacks their sources again if Cargo has deleted them.
+        let mut tree = cargo();
+        tree.args(["tree", "--locked", "--edges", "normal", "--package", product, "--target", &arch.rust_target()]);
+        let graph = read(tree.current_dir(&workspace.root))?;
+        let config = fs_err::read_to_string(workspace.root.join(ABOUT_CONFIG))?;
+        let cargo_home = std::env::var("CARGO_HOME").unwrap_or_default();
+        let inputs = [cargo_home, config, graph.replace(workspace.root.as_str(), "")].join("\n");
+
+        let json = parts::cached_output(workspace, &format!("crates-{product}-{}", arch.name()), &inputs, &mut about)?;
         serde_json::from_str(&json).context("cannot parse the output of cargo-about")
     }
 

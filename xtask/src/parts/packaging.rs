@@ -4,7 +4,7 @@ use super::golang::build_if_stale;
 use super::lock::Lock;
 use super::{Installed, conda, debian, on_path};
 use crate::arch::Arch;
-use crate::program::run;
+use crate::program::{read, run};
 use crate::workspace::Workspace;
 use anyhow::Result;
 use std::process::Command;
@@ -25,6 +25,16 @@ pub(super) fn install_qemu_user() -> Result<Installed> {
     debian::install(&qemu, has_libraries, &["qemu-user", &libc, &libgcc])?;
 
     on_path(&qemu, &["--version"], USAGE)
+}
+
+/// Returns the stdout of `command`, which runs only if `inputs` differ from those of the last call with this `name`.
+pub(crate) fn cached_output(workspace: &Workspace, name: &str, inputs: &str, command: &mut Command) -> Result<String> {
+    let directory = workspace.parts().join(name);
+    let file = directory.join("output");
+
+    let _lock = Lock::acquire(&directory)?;
+    build_if_stale(&directory, inputs, || Ok(fs_err::write(&file, read(command)?)?))?;
+    Ok(fs_err::read_to_string(file)?)
 }
 
 /// Installs Syft from conda-forge, or else builds it with Go.
