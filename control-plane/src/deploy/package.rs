@@ -86,7 +86,10 @@ impl Binary {
 
         let wanted = source.architecture;
         let problem = match elf::architecture(&head) {
-            Some(found) if found == wanted => return Ok(Self { name, path, glibc: elf::glibc_minor(&head) }),
+            Some(found) if found == wanted => {
+                source.check_commit(&path)?;
+                return Ok(Self { name, path, glibc: elf::glibc_minor(&head) });
+            }
             Some(found) => format!("{path} is built for {found}, but the machines are {wanted}"),
             None => format!("{path} is not a Linux binary for {wanted}"),
         };

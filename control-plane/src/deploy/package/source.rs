@@ -17,6 +17,8 @@ pub(super) struct Source<'a> {
     needed_by: &'a str,
     /// `None` stands for the running binary, and the `e2d` next to it or in `PATH`.
     directory: Option<Utf8PathBuf>,
+    /// The commit that the binaries must be built from. It is set for those that an upgrade of this one leaves behind.
+    commit: Option<&'a str>,
     hint: String,
 }
 
@@ -29,7 +31,7 @@ impl<'a> Source<'a> {
     ) -> Result<Self, Failure> {
         if flag.is_none() && architecture == NATIVE {
             let hint = "install both e2d and control-plane, or pass --package with a directory that has both".into();
-            return Ok(Self { architecture, needed_by, directory: None, hint });
+            return Ok(Self { architecture, needed_by, directory: None, commit: None, hint });
         }
 
         let (parent, alternative) = match flag {
@@ -46,7 +48,8 @@ impl<'a> Source<'a> {
         );
 
         let directory = if subdirectory.is_dir() { Some(subdirectory) } else { flag.map(Utf8Path::to_owned) };
-        Ok(Self { architecture, needed_by, directory, hint })
+        let commit = flag.is_none().then(e2d_terminal::version::commit);
+        Ok(Self { architecture, needed_by, directory, commit, hint })
     }
 
     pub(super) fn locate(&self, name: &str) -> Result<Utf8PathBuf, Failure> {
@@ -55,6 +58,19 @@ impl<'a> Source<'a> {
             let searched = directory.map_or("this binary's directory or PATH", Utf8Path::as_str);
             self.refuse(Code::PackageNotFound, &format!("cannot find {name} in {searched}"))
         })
+    }
+
+    /// A binary of the other architecture cannot run here, so this looks for the commit that its `--version` prints.
+    pub(super) fn check_commit(&self, path: &Utf8Path) -> Result<(), Failure> {
+        let Some(commit) = self.commit else { return Ok(()) };
+
+        let binary = fs_err::read(path).map_err(Failure::failed)?;
+        if binary.windows(commit.len()).any(|window| window == commit.as_bytes()) {
+            return Ok(());
+        }
+
+        let problem = format!("{path} is not built from commit {commit}, as this control-plane is");
+        Err(self.refuse(Code::PackageIncompatible, &problem))
     }
 
     pub(super) fn refuse(&self, code: Code, problem: &str) -> Failure {
@@ -84,4 +100,23 @@ fn prefix() -> Result<Utf8PathBuf, Failure> {
     path.pop();
     path.pop();
     Utf8PathBuf::try_from(path).map_err(Failure::failed)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn installed_binaries_of_another_commit_are_refused_but_those_of_the_flag_are_not() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let path = Utf8Path::from_path(file.path()).unwrap();
+        let accepts = |flag| Source::select(flag, NATIVE.other(), "test").unwrap().check_commit(path).is_ok();
+
+        fs_err::write(path, "ELF 0123456789ab").unwrap();
+        assert!(!accepts(None));
+        assert!(accepts(path.parent()));
+
+        fs_err::write(path, format!("ELF {} text", e2d_terminal::version::commit())).unwrap();
+        assert!(accepts(None));
+    }
 }
