@@ -33,7 +33,22 @@ pub(super) fn for_stack(
     path: &Utf8Path,
     controllers: Architecture,
 ) -> Result<(control_plane_stack::Facts, OtherFacts), String> {
-    read(path).and_then(|fields| stack_facts(fields, controllers)).map_err(|problem| describe(path, &problem))
+    let fields = read(path).map_err(|problem| describe(path, &problem))?;
+    warn(path, architecture_warning(&fields, controllers).as_slice());
+    stack_facts(fields, controllers).map_err(|problem| describe(path, &problem))
+}
+
+/// A file that names no architecture was probably written for amd64.
+fn architecture_warning(fields: &Map<String, Value>, controllers: Architecture) -> Option<String> {
+    let is_stated = fields.get("stack")?.get("image")?.get("architecture").is_some();
+    if is_stated || controllers == Architecture::Amd64 {
+        return None;
+    }
+
+    Some(format!(
+        "`instance_type` is {controllers}: check that stack.image and stack.package are too, then set \
+         stack.image.architecture"
+    ))
 }
 
 fn stack_facts(
@@ -110,4 +125,21 @@ fn read(path: &Utf8Path) -> Result<Map<String, Value>, String> {
     }
     fields.retain(|key, _| known.contains(&key.as_str()));
     Ok(fields)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn arm64_controllers_warn_about_an_image_without_an_architecture() {
+        let warns = |image: Value, controllers| {
+            let fields = Map::from_iter([("stack".to_owned(), json!({"image": image}))]);
+            architecture_warning(&fields, controllers).is_some()
+        };
+
+        assert!(warns(json!({}), Architecture::Arm64));
+        assert!(!warns(json!({}), Architecture::Amd64));
+        assert!(!warns(json!({"architecture": "arm64"}), Architecture::Arm64));
+    }
 }
