@@ -94,7 +94,7 @@ impl FindError {
 type BinarySpec = (&'static str, &'static str);
 
 const ETCD: BinarySpec = ("etcd", "etcd 3.4 to 3.7 (Debian: e2d-etcd)");
-const ETCDUTL: BinarySpec = ("etcdutl", "etcdutl 3.5.10 or newer (Debian 13: etcd-client)");
+const ETCDUTL: BinarySpec = ("etcdutl", "etcdutl 3.5.10 or newer (Debian: e2d-etcd)");
 const ETCDCTL: BinarySpec = ("etcdctl", "etcdctl 3.4 (Debian 12: etcd-client)");
 
 /// Finds `etcd` in `bin_dir` if given, or else on `path`. The restore tools are searched for next to `etcd` first.

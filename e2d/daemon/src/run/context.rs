@@ -285,7 +285,9 @@ fn io_failure(source: &io::Error, error: Box<dyn Error + Send + Sync>) -> Failur
     } else {
         let hint = match source.kind() {
             io::ErrorKind::NotADirectory => "part of the path is a file; set --data-dir to a directory",
-            io::ErrorKind::PermissionDenied => "check the owner and permissions of --data-dir and its parents",
+            io::ErrorKind::PermissionDenied => {
+                "check the owner and permissions of --data-dir and its parents; in a Pod, set `fsGroup`"
+            }
             _ => "set --data-dir to a directory on a writable file system",
         };
         permanent_failure(CoreCode::DataDirInaccessible, error, hint)
@@ -409,11 +411,14 @@ fn prepare_state_dir(data_dir: &Utf8Path, store: Option<&Utf8Path>) -> Result<(U
         foreign.map_err(|error| io_failure(&error.source, format!("invalid --data-dir: {}", chain(&error)).into()))?;
     if let Some(what) = foreign.as_ref().and_then(foreign_owner) {
         let error = format!("refusing to use the data directory {data_dir}: {what}");
-        return Err(permanent_failure(
-            CoreCode::DataDirWrongOwner,
-            error.into(),
-            "choose another directory with --data-dir; nothing was changed",
-        ));
+        let hint = match &foreign {
+            Some(datadir::Contents::OtherOwner { uid, .. }) => format!(
+                "if --data-dir is right, run e2d as uid {uid}, or `chown -R {}` the directory; nothing was changed",
+                rustix::process::getuid().as_raw()
+            ),
+            _ => "choose another directory with --data-dir; nothing was changed".to_owned(),
+        };
+        return Err(permanent_failure(CoreCode::DataDirWrongOwner, error.into(), hint.as_str()));
     }
 
     let state_dir = datadir::state_dir(data_dir);
