@@ -105,10 +105,10 @@ fn write_artifacts(job: &Job<'_>) -> Result<()> {
         formats::deb(job, name, &release.debian_version(), prefix, &elf.debian_dependencies())?;
     }
 
-    let StagedEtcd { version, prefix } = &job.etcd;
+    let StagedEtcd { version, compiler, prefix } = &job.etcd;
     let stem = format!("{ETCD_PACKAGE}-{version}-linux-{}", job.arch.cpu());
     write_inventory(job, ETCD_PACKAGE, &stem, prefix, &sbom::of_etcd(job)?)?;
-    formats::deb(job, ETCD_PACKAGE, &format!("{version}-1"), prefix, &[])?;
+    formats::deb(job, ETCD_PACKAGE, &format!("{version}-1+{compiler}"), prefix, &[])?;
 
     formats::bundle(job)?;
     formats::rpm(job)?;

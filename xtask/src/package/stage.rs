@@ -7,7 +7,7 @@ use crate::arch::Arch;
 use crate::program::read;
 use crate::workspace::Workspace;
 use crate::{out, parts};
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, ensure};
 use camino::{Utf8Path, Utf8PathBuf};
 use std::process::Command;
 
@@ -86,6 +86,8 @@ impl Staged {
 
 pub(super) struct StagedEtcd {
     pub(super) version: String,
+    /// Such as `go1.25.5`. A rebuild with a newer Go has its security fixes, so apt must treat it as an upgrade.
+    pub(super) compiler: String,
     pub(super) prefix: Utf8PathBuf,
 }
 
@@ -157,7 +159,10 @@ pub(super) fn etcd(workspace: &Workspace, arch: Arch, scratch: &Utf8Path) -> Res
 
     stage_notices(&prefix, ETCD_PACKAGE, "The etcd Authors", &notices::of_etcd(workspace, arch)?)?;
     normalize_modes(&prefix)?;
-    Ok(StagedEtcd { version: built.version, prefix })
+
+    let report = read(Command::new("go").args(["version", "etcd"]).current_dir(&built.path))?;
+    let compiler = report.split_whitespace().nth(1).context("go reports no version for etcd")?.to_owned();
+    Ok(StagedEtcd { version: built.version, compiler, prefix })
 }
 
 fn stage_notices(prefix: &Utf8Path, package: &str, authors: &str, notices: &str) -> Result<()> {
