@@ -20,12 +20,16 @@ mkdir -p root/var/lib/dpkg/status.d
 for package in $packages; do
     dpkg-deb --extract "$package"_*.deb root
     dpkg-deb --field "$package"_*.deb >"root/var/lib/dpkg/status.d/$package"
+    # shellcheck disable=SC2016
+    dpkg-deb --show --showformat='${Package}: https://snapshot.debian.org/package/${source:Package}/${source:Version}/\n' \
+        "$package"_*.deb >>SOURCES
 done
 cd root
 
 cat usr/share/ca-certificates/mozilla/*.crt >etc/ssl/certs/ca-certificates.crt
 rm -r usr/share/ca-certificates usr/sbin/update-ca-certificates usr/lib/*/gconv usr/bin/tini-static usr/share/man
 find usr/share/doc -type f ! -name copyright -delete
+mv ../SOURCES usr/share/doc/
 
 for applet in awk base64 cat chmod chown cp cut date df du env find grep gzip head hostname id kill less ln ls mkdir \
     mktemp mv nc nslookup ps rm sed sh sha256sum sleep sort stat tail tar test timeout touch tr true wc wget; do
