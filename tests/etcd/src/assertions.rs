@@ -10,8 +10,7 @@ use std::collections::BTreeSet;
 
 impl Cluster {
     pub(crate) fn endpoints(&self) -> Vec<String> {
-        let scheme = if self.pki.is_some() { "https" } else { "http" };
-        self.all().map(|n| format!("{scheme}://{}:2379", self.network.node(n).address())).collect()
+        self.all().map(|n| self.url(n, 2379)).collect()
     }
 
     /// Runs `etcdctl` on the network hub against all machines, and returns its stdout.

@@ -202,6 +202,11 @@ impl Cluster {
                 command
             }
         };
+        self.with_environment(command)
+    }
+
+    /// Points a command at the test's S3 server, and hides the test's own variables from it.
+    pub(crate) fn with_environment(&self, command: Command) -> Command {
         let mut command = without_e2d_variables(command);
         if let Some(s3) = &self.s3 {
             command.envs(s3.environment());

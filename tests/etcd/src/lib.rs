@@ -1,6 +1,7 @@
 //! A harness for end-to-end tests: e2d and etcd in network namespaces, a shared backup store, and a client that records
 //! every acknowledged write.
 
+mod agents;
 mod assertions;
 mod capture;
 mod certificates;
@@ -17,6 +18,7 @@ mod setup;
 mod untrusted_client;
 mod writes;
 
+pub use agents::PlainCluster;
 pub use capture::{Capture, Recorder};
 pub use certificates::{CertificateFault, key_file};
 pub use cluster::Cluster;

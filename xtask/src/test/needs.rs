@@ -22,6 +22,7 @@ pub(super) enum Need {
 type Tests = (&'static str, &'static str);
 
 const ADDONS: Tests = ("control-plane::addons_cli", "netns::");
+const AGENT: Tests = ("e2d-tests-etcd::agent", "");
 const NODES: Tests = ("control-plane::nodes", "netns::");
 const STACK: Tests = ("e2d-tests-stack::netns", "");
 const LIFECYCLE: Tests = ("e2d-tests-stack::netns", "lifecycle::|migration::|a_single_controller");
@@ -33,7 +34,7 @@ const UNINSTALL: Tests = ("e2d-tests-kube::", "undoes_helm_uninstall");
 const WORKLOADS: Tests = ("e2d-tests-kube::", "workloads::");
 
 const NEEDS: &[(Need, &[Tests])] = &[
-    (Need::Namespaces, &[("::netns", ""), ("", "netns::")]),
+    (Need::Namespaces, &[("::netns", ""), ("", "netns::"), AGENT]),
     (Need::Part(Part::Openssl), &[("e2d-pki::", ""), ("::netns", "")]),
     (Need::Part(Part::Dig), &[NODES, WORKLOADS, ("e2d-tests-dns::netns", "")]),
     (Need::Part(Part::Zstd), &[("e2d-tests-cli::", "compatibility::")]),
@@ -68,6 +69,7 @@ const NEEDS: &[(Need, &[Tests])] = &[
     (
         Need::Part(Part::Etcd36),
         &[
+            AGENT,
             UPGRADES,
             LIFECYCLE,
             (
@@ -95,6 +97,7 @@ const NEEDS: &[(Need, &[Tests])] = &[
     (
         Need::Part(Part::Versitygw),
         &[
+            AGENT,
             STACK,
             ("::", "versitygw"),
             ("e2d-aws::", ""),

@@ -1,0 +1,1 @@
+//! End-to-end tests of `e2d agent` beside plain etcd members, with one network namespace per machine.
