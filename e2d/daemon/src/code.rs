@@ -54,8 +54,6 @@ pub(crate) enum Code {
     NoSpaceAlarm,
     BackupUnrestorable,
     ChallengeAnswered,
-    HistoryUnavailable,
-    HistoryUnreadable,
     KeyRequestFailed,
     ReplicaRefused,
     ReplicaFailed,

@@ -10,7 +10,7 @@
 //! | `disk`, `store`, `auth`, `ec2`, `legacy_backup` | the data directory, the backup store, etcd credentials, EC2, Go e2d's backups |
 //! | `restore`, `drill` | restores a backup into a directory; tests that a backup restores |
 //! | `degraded`, [`metrics`], `status`, `key_files` | what a node reports about itself; its certificates and gossip keys |
-//! | `history`, `restore_from` | past keys and their changes, from the backup store; importing another cluster's backups |
+//! | `restore_from` | importing another cluster's backups |
 //! | [`http`], [`admin`] | the health and metrics endpoints; the gRPC API |
 //! | `timeline`, `page`, `doctor` | all nodes' decisions; the status page; diagnostics |
 //! | [`run`] | the daemon |
@@ -30,7 +30,6 @@ mod doctor;
 mod drill;
 #[cfg(feature = "ec2")]
 mod ec2;
-mod history;
 pub mod http;
 mod journal;
 mod key_files;

@@ -6,7 +6,6 @@ pub(crate) mod origin;
 
 use crate::auth::{self, InspectError};
 use crate::config::{RestoreFrom, RestorePoint, Site};
-use crate::history::{History, HistoryError, restorable_snapshots};
 use crate::store::{self, KeysError};
 use camino::Utf8Path;
 use e2d_backup::catalogue::{self, Contents, ListedSnapshot};
@@ -23,6 +22,7 @@ use e2d_core::observe::Policy;
 use e2d_core::state::auth::{AuthVeto, AuthView};
 use e2d_core::state::epoch_end::AfterPause;
 use e2d_core::state::lineage::{DecodeError, Lineage};
+use e2d_history::{History, HistoryError, restorable_snapshots};
 use jiff::Timestamp;
 use std::io::{self, Seek as _};
 use std::sync::atomic::AtomicU64;

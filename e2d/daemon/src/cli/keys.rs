@@ -15,8 +15,8 @@ use super::output::{Format, note};
 use super::rpc;
 use super::snapshot::{Catalog, StoreArgs, scratch_dir};
 use crate::config::Site;
-use crate::history::History;
 use clap::{Args, Subcommand};
+use e2d_history::History;
 use e2d_terminal::conventions::Flags as _;
 
 const HELP: &str = "\

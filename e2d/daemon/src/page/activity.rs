@@ -1,14 +1,14 @@
 //! Counts the puts and deletes in the backups for the status page's chart. No key or value is kept.
 
 use crate::config::{self, Site};
-use crate::history::key::KeyRange;
-use crate::history::{Detail, Event, History};
 use crate::proto::StatusReply;
 use crate::store;
 use anyhow::{Context as _, Result};
 use e2d_backup::{catalogue, lineage};
 use e2d_core::base::id::Revision;
 use e2d_core::state::lineage::Lineage;
+use e2d_history::key::KeyRange;
+use e2d_history::{Detail, Event, History};
 use jiff::Timestamp;
 use std::collections::BTreeMap;
 use std::sync::Arc;

@@ -1,18 +1,9 @@
 //! Text layout: durations, wrapping and shortening.
 
+pub(crate) use e2d_history::clock::duration;
+
 /// Maximum line width of status output.
 pub(super) const WIDTH: usize = 120;
-
-/// Formats a duration with at most two units.
-pub(crate) fn duration(seconds: u64) -> String {
-    let (days, hours, minutes) = (seconds / 86_400, seconds / 3600 % 24, seconds / 60 % 60);
-    match (days, hours, minutes) {
-        (0, 0, 0) => format!("{seconds} s"),
-        (0, 0, _) => format!("{minutes} min"),
-        (0, _, _) => format!("{hours} h {minutes} min"),
-        _ => format!("{days} d {hours} h"),
-    }
-}
 
 pub(super) fn width(text: &str) -> usize {
     text.chars().count()

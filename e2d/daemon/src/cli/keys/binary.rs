@@ -5,8 +5,8 @@
 
 use crate::cli::exit::Failure;
 use crate::cli::output::print_bytes;
-use crate::history::Event;
 use e2d_core::base::id::Revision;
+use e2d_history::Event;
 use jiff::Timestamp;
 
 const BUFFER_BYTES: usize = 64 << 10;

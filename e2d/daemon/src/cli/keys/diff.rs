@@ -5,9 +5,9 @@ use super::output::{Rows, put_json, with_key};
 use super::select::{RevisionFlag, Time};
 use crate::cli::exit::Failure;
 use crate::cli::output::note;
-use crate::history::History;
-use crate::history::key::escape;
 use clap::Args;
+use e2d_history::History;
+use e2d_history::key::escape;
 use serde_json::json;
 use std::ffi::OsString;
 

@@ -5,13 +5,13 @@ use crate::cli::code::RunCode;
 use crate::cli::exit::{Exit, Failure};
 use crate::cli::rpc;
 use crate::config::Site;
-use crate::history::key::KeyRange;
 use crate::proto::keys_client::KeysClient;
 use crate::proto::{
     CheckLeaseRequest, KeyAccess, KeyWrite, ReadKeysReply, ReadKeysRequest, StoredKey, WriteKeysRequest,
 };
 use camino::Utf8Path;
 use e2d_backup::store::with_backoff;
+use e2d_history::key::KeyRange;
 use prost::Message as _;
 use secrecy::ExposeSecret as _;
 use std::collections::{HashMap, VecDeque};

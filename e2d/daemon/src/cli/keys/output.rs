@@ -2,9 +2,9 @@
 
 use crate::cli::exit::Failure;
 use crate::cli::output::{Format, print};
-use crate::history::key::escape;
 use base64ct::{Base64, Encoding as _};
 use e2d_backup::database::Change;
+use e2d_history::key::escape;
 use serde_json::{Value, json};
 use std::fmt::Write as _;
 

@@ -5,13 +5,13 @@ use crate::cli::code::Code;
 use crate::cli::exit::Failure;
 use crate::cli::output::note;
 use crate::cli::snapshot::{Catalog, SnapshotRef, short_id, store_failure};
-use crate::history::clock::{self, Ambiguity, Backup, ClockStep};
-use crate::history::restorable_snapshots;
 use e2d_backup::catalogue::{Contents, ListedSnapshot};
 use e2d_backup::delta::{self, Chain, DeltaName, Stream};
 use e2d_backup::restorable;
 use e2d_backup::store::StoreError;
 use e2d_core::base::id::{Epoch, LineageId, Revision, SnapshotId};
+use e2d_history::clock::{self, Ambiguity, Backup, ClockStep};
+use e2d_history::restorable_snapshots;
 use jiff::Timestamp;
 use std::collections::BTreeSet;
 

@@ -11,7 +11,6 @@ use crate::cli::output::{Format, json, note, print};
 use crate::cli::restore::source::{Selector, Source};
 use crate::cli::restore::{self, auth};
 use crate::config::{Site, store};
-use crate::history::restorable_snapshots;
 use crate::legacy_backup;
 use camino::{Utf8Path, Utf8PathBuf};
 use clap::Args;
@@ -20,6 +19,7 @@ use e2d_backup::delta::ReplayError;
 use e2d_backup::legacy::PutError;
 use e2d_backup::snapshot::{self, FetchError, Replayed, ReplayedError, SnapshotForm};
 use e2d_core::base::id::Revision;
+use e2d_history::restorable_snapshots;
 use jiff::Timestamp;
 
 #[derive(Debug, Default, Args)]

@@ -3,10 +3,10 @@
 use super::plan::{Action, Step};
 use crate::cli::exit::Failure;
 use crate::cli::keys::live::{Live, failure};
-use crate::history::sort::Sorted;
-use crate::history::{HistoryError, State};
 use crate::proto::KeyWrite;
 use crate::proto::key_write::Operation;
+use e2d_history::sort::Sorted;
+use e2d_history::{HistoryError, State};
 
 /// etcd's default limits are 128 operations and 1.5 MiB.
 const BATCH_KEYS: usize = 128;

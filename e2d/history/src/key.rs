@@ -4,25 +4,25 @@ use std::fmt::Write as _;
 
 /// One key, or all keys with a prefix.
 #[derive(Clone, Debug)]
-pub(crate) struct KeyRange {
-    pub(crate) start: Vec<u8>,
-    pub(crate) is_prefix: bool,
+pub struct KeyRange {
+    pub start: Vec<u8>,
+    pub is_prefix: bool,
 }
 
 impl KeyRange {
-    pub(crate) const ALL: Self = Self { start: Vec::new(), is_prefix: true };
+    pub const ALL: Self = Self { start: Vec::new(), is_prefix: true };
 
-    pub(crate) fn contains(&self, key: &[u8]) -> bool {
+    pub fn contains(&self, key: &[u8]) -> bool {
         if self.is_prefix { key.starts_with(&self.start) } else { key == self.start }
     }
 
     /// Returns whether a selected key can have this prefix.
-    pub(crate) fn overlaps(&self, prefix: &str) -> bool {
+    pub fn overlaps(&self, prefix: &str) -> bool {
         self.contains(prefix.as_bytes()) || self.start.starts_with(prefix.as_bytes())
     }
 
     /// Returns etcd's `range_end`: empty for one key, and a zero byte if the range has no end.
-    pub(crate) fn end(&self) -> Vec<u8> {
+    pub fn end(&self) -> Vec<u8> {
         match self.start.iter().rposition(|byte| *byte < u8::MAX) {
             _ if !self.is_prefix => Vec::new(),
             Some(last) => [&self.start[..last], &[self.start[last] + 1]].concat(),
@@ -32,7 +32,7 @@ impl KeyRange {
 }
 
 /// Replaces backslashes, invalid UTF-8 and unprintable characters with `\xNN`.
-pub(crate) fn escape(bytes: &[u8]) -> String {
+pub fn escape(bytes: &[u8]) -> String {
     let mut text = String::with_capacity(bytes.len());
     let push_hex = |text: &mut String, bytes: &[u8]| {
         for byte in bytes {
@@ -53,7 +53,7 @@ pub(crate) fn escape(bytes: &[u8]) -> String {
 }
 
 /// Reverses [`escape`]. Returns `None` if a backslash does not start `\xNN`.
-pub(crate) fn unescape(text: &[u8]) -> Option<Vec<u8>> {
+pub fn unescape(text: &[u8]) -> Option<Vec<u8>> {
     let mut parts = text.split(|byte| *byte == b'\\');
     let mut bytes = parts.next()?.to_vec();
     for part in parts {

@@ -7,7 +7,6 @@
 //!
 //! Limitation: a clock that was only ever set forward looks like a period without writes.
 
-use crate::status::text::duration;
 use e2d_backup::delta::DeltaName;
 use e2d_core::base::id::{Epoch, Revision, SnapshotId};
 use jiff::{SignedDuration, Timestamp};
@@ -21,17 +20,17 @@ const DRIFT: SignedDuration = SignedDuration::from_mins(1);
 
 /// A snapshot, or the end of a delta.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Backup {
-    pub(crate) epoch: Epoch,
-    pub(crate) revision: Revision,
+pub struct Backup {
+    pub epoch: Epoch,
+    pub revision: Revision,
     /// The ID and Raft index of a snapshot; `None` for a delta.
-    pub(crate) snapshot: Option<(SnapshotId, u64)>,
+    pub snapshot: Option<(SnapshotId, u64)>,
     /// The time by the writer's clock.
-    pub(crate) time: Timestamp,
+    pub time: Timestamp,
 }
 
 impl Backup {
-    pub(crate) fn position(&self) -> (Epoch, Revision) {
+    pub fn position(&self) -> (Epoch, Revision) {
         (self.epoch, self.revision)
     }
 }
@@ -44,7 +43,7 @@ impl From<&DeltaName> for Backup {
 
 /// A backward clock step: a backup whose timestamp is later than the next backup's, or than the current time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct ClockStep {
+pub struct ClockStep {
     before: Backup,
     /// `None` if no backup follows.
     next: Option<Backup>,
@@ -72,17 +71,17 @@ impl fmt::Display for ClockStep {
 
 /// Why a time does not identify one revision.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Ambiguity {
-    pub(crate) step: ClockStep,
+pub struct Ambiguity {
+    pub step: ClockStep,
     /// The oldest and the newest revision that the cluster may have been at.
-    pub(crate) range: (Revision, Revision),
+    pub range: (Revision, Revision),
     /// The most likely revisions, judging by the unreliable timestamps.
-    pub(crate) likely: Vec<Revision>,
+    pub likely: Vec<Revision>,
 }
 
 impl Ambiguity {
     /// Describes the possible revisions, for a hint.
-    pub(crate) fn candidates(&self) -> String {
+    pub fn candidates(&self) -> String {
         let (oldest, newest) = self.range;
         let likely: Vec<String> = self.likely.iter().map(ToString::to_string).collect();
         let likely = if likely.is_empty() { String::new() } else { format!(", probably {}", likely.join(" or ")) };
@@ -98,13 +97,24 @@ struct Reading {
     suspect_step: Option<ClockStep>,
 }
 
+/// Formats a duration with at most two units.
+pub fn duration(seconds: u64) -> String {
+    let (days, hours, minutes) = (seconds / 86_400, seconds / 3600 % 24, seconds / 60 % 60);
+    match (days, hours, minutes) {
+        (0, 0, 0) => format!("{seconds} s"),
+        (0, 0, _) => format!("{minutes} min"),
+        (0, _, _) => format!("{hours} h {minutes} min"),
+        _ => format!("{days} d {hours} h"),
+    }
+}
+
 /// Sorts backups into the order in which they were written.
-pub(crate) fn sort(backups: &mut [Backup]) {
+pub fn sort(backups: &mut [Backup]) {
     backups.sort_by_key(|backup| (backup.position(), backup.snapshot.map(|(_, index)| index), backup.time));
 }
 
 /// Returns the prefix of the sorted `backups` that was written up to `at`.
-pub(crate) fn until(backups: &[Backup], at: Timestamp, now: Timestamp) -> Result<&[Backup], Box<Ambiguity>> {
+pub fn until(backups: &[Backup], at: Timestamp, now: Timestamp) -> Result<&[Backup], Box<Ambiguity>> {
     let readings = readings(backups, now);
     let is_reliable = |reading: &Reading| reading.suspect_step.is_none();
     let count =

@@ -2,19 +2,25 @@
 //!
 //! `inventory` decides which backups answer a question, `state` reads the keys at a revision, and `log` reads the changes
 //! after one. Revisions increase across restores (S9), so a revision identifies a point in any epoch.
+//!
+//! This crate is internal to the `e2d` binary. Its items can change in any release.
 
-pub(crate) mod clock;
+#![allow(clippy::must_use_candidate, reason = "not a public API")]
+#![allow(clippy::should_implement_trait, reason = "the cursors' `next` can fail")]
+
+pub mod clock;
+mod code;
 mod error;
 mod inventory;
-pub(crate) mod key;
+pub mod key;
 mod log;
-pub(crate) mod sort;
+pub mod sort;
 mod state;
 
-pub(crate) use error::HistoryError;
-pub(crate) use inventory::Point;
-pub(crate) use log::{Detail, Event};
-pub(crate) use state::State;
+pub use error::HistoryError;
+pub use inventory::Point;
+pub use log::{Detail, Event};
+pub use state::State;
 
 use camino::Utf8PathBuf;
 use e2d_backup::catalogue::{Contents, ListedSnapshot};
@@ -34,12 +40,12 @@ const CONCURRENT_LISTINGS: usize = 8;
 const END: Revision = Revision(i64::MAX);
 
 /// The backups of one lineage.
-pub(crate) struct History {
+pub struct History {
     store: Arc<dyn Store>,
     keys: Keys,
-    pub(crate) lineage: LineageId,
+    pub lineage: LineageId,
     /// The directory for temporary files, which have no names.
-    pub(crate) scratch: Utf8PathBuf,
+    pub scratch: Utf8PathBuf,
     /// In the order of the inventory's snapshots.
     snapshots: Vec<StoredSnapshot>,
     inventory: Inventory,
@@ -52,7 +58,7 @@ impl History {
     /// listed later, on demand.
     ///
     /// Fails if there is no such snapshot, or if the store has several clusters and no lineage `object` to select one.
-    pub(crate) fn new(
+    pub fn new(
         (store, keys): (Arc<dyn Store>, Keys),
         contents: &Contents,
         object: Option<&Lineage>,
@@ -95,7 +101,7 @@ impl History {
     }
 
     /// Returns the last point that was backed up by `time`, or the latest one.
-    pub(crate) async fn point_at(&mut self, time: Option<Timestamp>) -> Result<Point, HistoryError> {
+    pub async fn point_at(&mut self, time: Option<Timestamp>) -> Result<Point, HistoryError> {
         let snapshots = &self.inventory.snapshots;
         let early = snapshots.iter().take_while(|snapshot| time.is_none_or(|time| snapshot.time <= time)).count();
         // For a time, one more snapshot reveals a clock step shortly before the last one.
@@ -105,7 +111,7 @@ impl History {
     }
 
     /// Checks from the listing alone that the backups have the keys at a revision.
-    pub(crate) async fn check_revision(&mut self, revision: Revision) -> Result<(), HistoryError> {
+    pub async fn check_revision(&mut self, revision: Revision) -> Result<(), HistoryError> {
         let base = self.inventory.snapshots.iter().rfind(|snapshot| snapshot.revision <= revision).copied();
         if let Some(base) = base.filter(|base| base.revision < revision.min(self.listed_after)) {
             self.list(vec![(base.stream, base.revision, revision)]).await?;
@@ -174,7 +180,7 @@ impl History {
 }
 
 /// Returns a lineage's verified snapshots, except those of a pause that has since ended.
-pub(crate) fn restorable_snapshots<'a>(
+pub fn restorable_snapshots<'a>(
     contents: &'a Contents,
     lineage: LineageId,
     object: Option<&Lineage>,

@@ -15,7 +15,7 @@ const KEY_HINT: &str =
     "pass the master key with --config, --snapshot-key-file, --snapshot-passphrase-file or --snapshot-kms-key";
 
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum HistoryError {
+pub enum HistoryError {
     #[error("{store} has no readable verified snapshot of this cluster{}", cause.as_ref().map(|cause| format!(": {cause}")).unwrap_or_default())]
     NoSnapshot { store: String, cause: Option<String> },
     #[error("the readable backups do not cover {wanted}")]

@@ -28,9 +28,9 @@ pub(super) struct Snapshot {
 
 /// The last revision of a backup, and the backup's time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Point {
-    pub(crate) revision: Revision,
-    pub(crate) time: Timestamp,
+pub struct Point {
+    pub revision: Revision,
+    pub time: Timestamp,
 }
 
 impl From<&Backup> for Point {

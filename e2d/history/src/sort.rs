@@ -10,7 +10,7 @@ use std::io::{self, BufRead as _, BufReader, BufWriter, Read as _, Seek as _, Wr
 /// The approximate size of the items that are sorted in memory.
 const RUN_BYTES: usize = if cfg!(test) { 256 } else { 16 << 20 };
 
-pub(crate) struct Sorter<T> {
+pub struct Sorter<T> {
     directory: Utf8PathBuf,
     items: Vec<T>,
     bytes: usize,
@@ -18,17 +18,17 @@ pub(crate) struct Sorter<T> {
 }
 
 impl<T: Message + Default + Ord> Sorter<T> {
-    pub(crate) fn new(directory: &Utf8Path) -> Self {
+    pub fn new(directory: &Utf8Path) -> Self {
         Self { directory: directory.into(), items: Vec::new(), bytes: 0, runs: Vec::new() }
     }
 
-    pub(crate) fn push(&mut self, item: T) -> io::Result<()> {
+    pub fn push(&mut self, item: T) -> io::Result<()> {
         self.bytes += size_of::<T>() + item.encoded_len();
         self.items.push(item);
         if self.bytes >= RUN_BYTES { self.write_run() } else { Ok(()) }
     }
 
-    pub(crate) fn finish(mut self) -> io::Result<Sorted<T>> {
+    pub fn finish(mut self) -> io::Result<Sorted<T>> {
         self.write_run()?;
         let mut sorted = Sorted { runs: self.runs, heads: BinaryHeap::new() };
         (0..sorted.runs.len()).try_for_each(|run| sorted.read_head(run))?;
@@ -50,18 +50,18 @@ impl<T: Message + Default + Ord> Sorter<T> {
     }
 }
 
-pub(crate) struct Sorted<T> {
+pub struct Sorted<T> {
     runs: Vec<BufReader<File>>,
     /// The next item of each run, and the run's index.
     heads: BinaryHeap<Reverse<(T, usize)>>,
 }
 
 impl<T: Message + Default + Ord> Sorted<T> {
-    pub(crate) fn peek(&self) -> Option<&T> {
+    pub fn peek(&self) -> Option<&T> {
         self.heads.peek().map(|Reverse((item, _))| item)
     }
 
-    pub(crate) fn next(&mut self) -> io::Result<Option<T>> {
+    pub fn next(&mut self) -> io::Result<Option<T>> {
         let Some(Reverse((item, run))) = self.heads.pop() else { return Ok(None) };
         self.read_head(run)?;
         Ok(Some(item))

@@ -11,14 +11,14 @@ use jiff::Timestamp;
 
 /// How much the log downloads.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Detail {
+pub enum Detail {
     /// Only the changes that are in deltas. Gaps are skipped.
     Overview,
     Changes,
     Values,
 }
 
-pub(crate) enum Event {
+pub enum Event {
     /// A put or delete. A put has its value with [`Detail::Values`].
     Change(Change, Option<Vec<u8>>),
     /// The whole cluster returned to the keys of `restored`, and continued at `revision`.
@@ -36,13 +36,13 @@ struct Reader<'a, F> {
 
 impl History {
     /// Returns the earliest revision after which the log has no gap.
-    pub(crate) async fn log_start(&mut self) -> Result<Revision, HistoryError> {
+    pub async fn log_start(&mut self) -> Result<Revision, HistoryError> {
         self.list_after(Revision(0)).await?;
         Ok(self.inventory.log_start())
     }
 
     /// Returns the revision after which the changes since a time begin.
-    pub(crate) async fn log_start_at(&mut self, time: Timestamp) -> Result<Revision, HistoryError> {
+    pub async fn log_start_at(&mut self, time: Timestamp) -> Result<Revision, HistoryError> {
         match self.point_at(Some(time)).await {
             Err(HistoryError::NotCovered { .. }) if time < self.inventory.latest()?.time => {
                 match self.log_start().await? {
@@ -60,7 +60,7 @@ impl History {
     ///
     /// If a delta is unusable, it is dropped from the inventory and reading continues from other backups. Revisions
     /// that no backup has are a `LogGap` error, except that `Detail::Overview` skips gaps between backups.
-    pub(crate) async fn log(
+    pub async fn log(
         &mut self,
         after: Revision,
         range: &KeyRange,

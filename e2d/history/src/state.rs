@@ -3,6 +3,7 @@
 use super::key::KeyRange;
 use super::sort::{Sorted, Sorter};
 use super::{Event, History, HistoryError};
+use camino::Utf8Path;
 use e2d_backup::database::{Change, Database};
 use e2d_backup::{delta, snapshot};
 use e2d_core::base::id::Revision;
@@ -10,43 +11,21 @@ use std::fs::File;
 use std::sync::atomic::AtomicU64;
 
 /// A cursor over the keys that existed at a revision, in key order. Each key is represented by its last put.
-pub(crate) struct State {
+pub struct State {
     database: Database<File>,
     changes: Sorted<Change>,
     current: Option<Change>,
 }
 
 impl State {
-    pub(crate) fn peek(&self) -> Option<&Change> {
-        self.current.as_ref()
-    }
-
-    pub(crate) fn next(&mut self) -> Result<Option<Change>, HistoryError> {
-        while let Some(change) = self.changes.next()? {
-            if !change.is_delete && self.changes.peek().is_none_or(|later| later.key != change.key) {
-                return Ok(self.current.replace(change));
-            }
-        }
-        Ok(self.current.take())
-    }
-
-    /// Advances past `key`, and returns it if it existed.
-    pub(crate) fn take(&mut self, key: &[u8]) -> Result<Option<Change>, HistoryError> {
-        while self.peek().is_some_and(|put| put.key.as_slice() < key) {
-            self.next()?;
-        }
-        if self.peek().is_some_and(|put| put.key == key) { self.next() } else { Ok(None) }
-    }
-
-    pub(crate) fn value(&mut self, put: &Change) -> Result<Vec<u8>, HistoryError> {
-        Ok(self.database.value(put)?)
-    }
-}
-
-impl History {
-    pub(crate) async fn state(&mut self, revision: Revision, range: &KeyRange) -> Result<State, HistoryError> {
-        let mut database = self.database_at(revision).await?;
-        let mut changes = Sorter::new(&self.scratch);
+    /// Sorts the keys that a database had at a revision, with temporary files in `scratch`.
+    pub fn read(
+        mut database: Database<File>,
+        revision: Revision,
+        range: &KeyRange,
+        scratch: &Utf8Path,
+    ) -> Result<Self, HistoryError> {
+        let mut changes = Sorter::new(scratch);
         for record in database.since(Revision(0))? {
             let record = record?;
             if record.position.revision > revision {
@@ -56,13 +35,46 @@ impl History {
                 changes.push(change)?;
             }
         }
-        let mut state = State { database, changes: changes.finish()?, current: None };
+
+        let mut state = Self { database, changes: changes.finish()?, current: None };
         state.next()?;
         Ok(state)
     }
 
+    pub fn peek(&self) -> Option<&Change> {
+        self.current.as_ref()
+    }
+
+    pub fn next(&mut self) -> Result<Option<Change>, HistoryError> {
+        while let Some(change) = self.changes.next()? {
+            if !change.is_delete && self.changes.peek().is_none_or(|later| later.key != change.key) {
+                return Ok(self.current.replace(change));
+            }
+        }
+        Ok(self.current.take())
+    }
+
+    /// Advances past `key`, and returns it if it existed.
+    pub fn take(&mut self, key: &[u8]) -> Result<Option<Change>, HistoryError> {
+        while self.peek().is_some_and(|put| put.key.as_slice() < key) {
+            self.next()?;
+        }
+        if self.peek().is_some_and(|put| put.key == key) { self.next() } else { Ok(None) }
+    }
+
+    pub fn value(&mut self, put: &Change) -> Result<Vec<u8>, HistoryError> {
+        Ok(self.database.value(put)?)
+    }
+}
+
+impl History {
+    pub async fn state(&mut self, revision: Revision, range: &KeyRange) -> Result<State, HistoryError> {
+        let database = self.database_at(revision).await?;
+        State::read(database, revision, range, &self.scratch)
+    }
+
     /// Emits the puts and deletes whose result is the state at a revision, oldest first. This needs no sorting.
-    pub(crate) async fn scan(
+    pub async fn scan(
         &mut self,
         revision: Revision,
         range: &KeyRange,
