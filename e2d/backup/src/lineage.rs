@@ -9,10 +9,26 @@ pub const KEY: &str = "lineage";
 /// Where a [replica](crate::replica) keeps its copy of the lineage object. No cluster can run on that copy.
 pub const REPLICA_KEY: &str = "replica";
 pub const MAX_BYTES: usize = 256 * 1024;
+/// What an agent's replica has under [`KEY`]. Releases that predate replicas would otherwise take the store for one that
+/// has lost its lineage object. They reject this format.
+const REPLICA_GUARD: &[u8] = br#"{"format":101,"note":"a replica of the backups of e2d agent"}"#;
 
 /// Reads the lineage object. `None` means that the store was reached and has none.
 pub async fn read(store: &dyn Store) -> Result<Option<Object>, StoreError> {
-    store.get(&Key::trusted(KEY), MAX_BYTES).await
+    let object = store.get(&Key::trusted(KEY), MAX_BYTES).await?;
+    Ok(object.filter(|object| object.bytes != REPLICA_GUARD))
+}
+
+/// Keeps every release of `e2d run` from using an agent's replica as its own store.
+pub(crate) async fn guard_replica(store: &dyn Store) -> Result<(), StoreError> {
+    if store.get(&Key::trusted(KEY), MAX_BYTES).await?.is_some() {
+        return Ok(());
+    }
+
+    match write(store, REPLICA_GUARD, Condition::Absent).await {
+        Ok(_) | Err(StoreError::Conflict { .. }) => Ok(()),
+        Err(error) => Err(error),
+    }
 }
 
 /// Reads a replica's copy of the lineage object. `None` means that the store is not a replica.

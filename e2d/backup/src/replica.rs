@@ -203,6 +203,9 @@ impl Copier {
         }
 
         let marker = self.route.marker(plan.lineage.lineage).await?;
+        if plan.lineage.is_agent() {
+            lineage::guard_replica(&*self.route.replica.store).await?;
+        }
         if !marker.is_outdated(plan) {
             return Ok(());
         }

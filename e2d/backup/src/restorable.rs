@@ -47,7 +47,8 @@ pub fn unverified_after<'a>(contents: &'a Contents, latest: &ListedSnapshot) -> 
         let is_later =
             listed.archive.manifest.lineage == latest.archive.manifest.lineage && listed.revision() > latest.revision();
         let has_failed = listed.drill.as_ref().is_some_and(|drill| drill.failure_reason().is_some());
-        is_later && listed.verified.is_none() && !has_failed
+        let is_earlier_epoch = listed.stream().epoch < latest.stream().epoch;
+        is_later && !is_earlier_epoch && listed.verified.is_none() && !has_failed
     };
     contents.archives.iter().filter(is_candidate).max_by_key(|listed| listed.revision())
 }
@@ -79,7 +80,9 @@ pub async fn find_gap(
 /// Returns the highest revision of the current epoch's damaged snapshots, and of the final snapshot of its pause.
 fn last_required_snapshot(contents: &Contents, lineage: &Lineage) -> Option<Revision> {
     let damaged = contents.damaged.iter().filter_map(|damaged| Some(&damaged.archive.as_ref()?.manifest));
-    let committed = damaged.filter(|manifest| manifest.cluster_id == lineage.cluster_id() && !manifest.sealed);
+    let committed = damaged.filter(|manifest| {
+        Stream { epoch: manifest.epoch, cluster: manifest.cluster_id } == Stream::of(lineage) && !manifest.sealed
+    });
     let pinned = lineage.pinned.filter(|pinned| pinned.epoch == lineage.epoch);
     committed.map(|manifest| manifest.revision).chain(pinned.map(|pinned| pinned.revision)).max()
 }

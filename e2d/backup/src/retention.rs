@@ -89,9 +89,8 @@ async fn find_from(
         PrunableBackups { archives: prunable.map(StoredSnapshot::name).collect(), ..PrunableBackups::default() };
     to_delete.archives.sort_unstable();
 
-    let past = lineage.history.iter().map(|past| Stream { epoch: past.epoch, cluster: past.cluster_id });
     let current = Stream { epoch: lineage.epoch, cluster: lineage.cluster_id() };
-    let lineage_streams: BTreeSet<Stream> = past.chain([current]).collect();
+    let lineage_streams = streams(contents, lineage);
 
     let recent = now.saturating_sub_unsigned(rules.keep_all_age().as_secs())..=now;
     let is_expired = |&DeltaName { stream, follows, last, written_at, .. }: &DeltaName| {
@@ -103,6 +102,13 @@ async fn find_from(
     cursors.retain(|stream, _| lineage_streams.contains(stream));
     for stream in lineage_streams.iter().copied() {
         let cursor = cursors.entry(stream).or_default();
+
+        // An agent's ended epoch keeps its last deltas at any age. Listing them at every run would only cost requests.
+        let is_kept_forever = |name: DeltaName| !is_expired(&DeltaName { written_at: 0, ..name });
+        if lineage.is_agent() && stream != current && cursor.first_kept.is_some_and(is_kept_forever) {
+            continue;
+        }
+
         // Skip a past stream that is known to be empty, unless it still has a data key: that is deleted only after a
         // fresh listing.
         let has_data_key = || data_keys.iter().any(|(owner, _)| *owner == stream);
@@ -123,6 +129,19 @@ async fn find_from(
 
     to_delete.remains = abandoned_uploads(contents, &snapshots, lineage);
     Ok(to_delete)
+}
+
+/// Returns the delta streams that are known to belong to a lineage.
+fn streams(contents: &Contents, lineage: &Lineage) -> BTreeSet<Stream> {
+    let past = lineage.history.iter().map(|past| Stream { epoch: past.epoch, cluster: past.cluster_id });
+    let mut streams: BTreeSet<Stream> = past.chain([Stream::of(lineage)]).collect();
+
+    // An agent can start more epochs in a day than the lineage object lists.
+    if lineage.is_agent() {
+        let own = contents.archives.iter().filter(|listed| listed.archive.manifest.lineage == lineage.lineage);
+        streams.extend(own.map(ListedSnapshot::stream).filter(|stream| stream.epoch < lineage.epoch));
+    }
+    streams
 }
 
 pub(crate) fn retention_candidates(contents: &Contents, lineage: &Lineage) -> Vec<SnapshotEntry> {

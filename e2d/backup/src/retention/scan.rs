@@ -11,6 +11,7 @@ pub(super) struct Cursor {
     after: Option<Key>,
     /// The stream has no delta left.
     pub(super) is_empty: bool,
+    pub(super) first_kept: Option<DeltaName>,
 }
 
 impl Cursor {
@@ -31,6 +32,7 @@ impl Cursor {
         let mut after = self.after.clone();
         let mut expired = Vec::new();
         self.is_empty = true;
+        self.first_kept = None;
 
         loop {
             let page = next_page(store, &prefix, &mut after).await?;
@@ -44,6 +46,7 @@ impl Cursor {
                     }
                 } else {
                     self.is_empty = false;
+                    self.first_kept.get_or_insert(name);
                     recent_count += usize::from(recent.contains(&name.written_at));
                 }
             }

@@ -4,6 +4,8 @@
 //! and revision and kept at any age: the latest verified snapshots, their deltas, the snapshot this epoch was restored
 //! from, and a paused cluster's final snapshot. Only the latest two unverified snapshots are kept, so failing
 //! verification cannot fill the store. Nothing else expires until the epoch has a verified snapshot.
+//!
+//! An agent's new epoch may be that of an emptied etcd, so it replaces nothing: the rules apply to each epoch separately.
 
 use crate::base::id::{Epoch, Revision, SnapshotId};
 use crate::state::epoch_end::AfterPause;
@@ -93,12 +95,33 @@ pub struct DeltaEntry {
 /// need are selected by epoch and revision, and kept at any age (S14).
 #[must_use]
 pub fn expired_snapshots(snapshots: &[SnapshotEntry], lineage: &Lineage, now: i64, rules: &Rules) -> Vec<SnapshotId> {
+    if !lineage.is_agent() {
+        return expired_up_to(lineage.epoch, snapshots, lineage, now, rules);
+    }
+
+    let epochs: BTreeSet<Epoch> = snapshots.iter().map(|snapshot| snapshot.epoch).collect();
+    let expired_in = |epoch: &Epoch| expired_up_to(*epoch, &of_epoch(snapshots, *epoch), lineage, now, rules);
+    epochs.range(..=lineage.epoch).flat_map(expired_in).collect()
+}
+
+fn of_epoch(snapshots: &[SnapshotEntry], epoch: Epoch) -> Vec<SnapshotEntry> {
+    snapshots.iter().copied().filter(|snapshot| snapshot.epoch == epoch).collect()
+}
+
+/// Returns the expired snapshots of one history, whose last epoch is `current`.
+fn expired_up_to(
+    current: Epoch,
+    snapshots: &[SnapshotEntry],
+    lineage: &Lineage,
+    now: i64,
+    rules: &Rules,
+) -> Vec<SnapshotId> {
     // Only a few recent unverified snapshots are kept, so that failing verification cannot fill the store.
-    let mut excess = excess_unverified(snapshots, lineage.epoch);
+    let mut excess = excess_unverified(snapshots, current);
 
     // Until the current epoch has a snapshot to restore from, only its own excess snapshots expire.
-    if !epoch_has_snapshot(snapshots, lineage) {
-        excess.retain(|id| snapshots.iter().any(|snapshot| snapshot.id == *id && snapshot.epoch == lineage.epoch));
+    if !epoch_has_snapshot(snapshots, current) {
+        excess.retain(|id| snapshots.iter().any(|snapshot| snapshot.id == *id && snapshot.epoch == current));
         return excess.into_iter().collect();
     }
 
@@ -108,7 +131,7 @@ pub fn expired_snapshots(snapshots: &[SnapshotEntry], lineage: &Lineage, now: i6
     let must_stay = |snapshot: &SnapshotEntry| {
         let is_referenced = referenced.iter().any(|reference| reference.id == snapshot.id);
         let is_among_newest = position(snapshot) >= oldest_protected && !excess.contains(&snapshot.id);
-        is_referenced || is_among_newest || snapshot.epoch > lineage.epoch
+        is_referenced || is_among_newest || snapshot.epoch > current
     };
 
     // Keep one snapshot per tier and time bucket: a verified one if possible, then the newest.
@@ -165,6 +188,12 @@ pub fn is_delta_expired(
     now: i64,
     rules: &Rules,
 ) -> bool {
+    let is_old = age(now, delta.written_at) > rules.keep_all_age();
+    if lineage.is_agent() {
+        let (_, oldest_protected) = floor(&of_epoch(snapshots, delta.epoch));
+        return is_old && delta.last <= oldest_protected;
+    }
+
     let is_replayed = |from: &SnapshotEntry, to: Revision| {
         from.epoch == delta.epoch && delta.last > from.revision && delta.follows < to
     };
@@ -175,13 +204,12 @@ pub fn is_delta_expired(
         let from = snapshots.iter().find(|kept| kept.id == id);
         from.map_or(epoch == delta.epoch && delta.follows < to, |kept| is_replayed(kept, to))
     });
-    let is_old = age(now, delta.written_at) > rules.keep_all_age();
-    !follows_floor && !is_needed && is_old && epoch_has_snapshot(snapshots, lineage)
+    !follows_floor && !is_needed && is_old && epoch_has_snapshot(snapshots, lineage.epoch)
 }
 
 /// Returns whether the current epoch has a verified snapshot. Until then, all older backups may still be needed.
-fn epoch_has_snapshot(snapshots: &[SnapshotEntry], lineage: &Lineage) -> bool {
-    snapshots.iter().any(|kept| is_restorable(kept) && kept.epoch == lineage.epoch)
+fn epoch_has_snapshot(snapshots: &[SnapshotEntry], current: Epoch) -> bool {
+    snapshots.iter().any(|kept| is_restorable(kept) && kept.epoch == current)
 }
 
 fn position(kept: &SnapshotEntry) -> (Epoch, Revision) {

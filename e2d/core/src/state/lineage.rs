@@ -15,8 +15,10 @@ use crate::state::rollout::Target;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
-/// The only format version of the lineage object that this release reads and writes.
+/// The format version of the lineage object of `e2d run`.
 pub const FORMAT: u32 = 1;
+/// The format version of the lineage object of `e2d agent`. Releases without the agent reject it.
+pub const AGENT_FORMAT: u32 = 100;
 /// The size limit for reading the object. With five members and a full history, it is about 4 kB.
 pub const MAX_SIZE_BYTES: usize = 256 * 1024;
 /// How many past epochs the object lists.
@@ -186,7 +188,7 @@ pub fn is_fenced(bounds: &[(Epoch, Revision)], epoch: Epoch, revision: Revision)
 /// The lineage object: a cluster's current epoch and members, as recorded in the backup store.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Lineage {
-    /// Always [`FORMAT`].
+    /// [`FORMAT`] or [`AGENT_FORMAT`].
     pub format: u32,
     pub lineage: LineageId,
     /// Incremented by each write of this object.
@@ -228,6 +230,12 @@ pub enum DecodeError {
 }
 
 impl Lineage {
+    /// Returns whether `e2d agent` writes this lineage. Its epochs are separate histories, whose revisions may overlap.
+    #[must_use]
+    pub fn is_agent(&self) -> bool {
+        self.format == AGENT_FORMAT
+    }
+
     /// Returns the epoch's `--initial-cluster-token`.
     #[must_use]
     pub fn token(&self) -> String {
@@ -357,7 +365,7 @@ impl Lineage {
         }
         let malformed = |error: serde_json::Error| DecodeError::Malformed(error.to_string());
         let Format { format } = serde_json::from_slice(bytes).map_err(malformed)?;
-        if format != FORMAT {
+        if format != FORMAT && format != AGENT_FORMAT {
             return Err(DecodeError::UnknownFormat(format));
         }
         let object: Object = serde_json::from_slice(bytes).map_err(malformed)?;
