@@ -13,6 +13,7 @@
 //! | `restore_from` | importing another cluster's backups |
 //! | [`http`], [`admin`] | the health and metrics endpoints; the gRPC API |
 //! | `timeline`, `page`, `doctor` | all nodes' decisions; the status page; diagnostics |
+//! | `engine` | writes, checks and prunes the backups |
 //! | [`run`] | the daemon |
 //! | [`cli`] | the commands |
 //! | `init` | PID 1 in a container; only in the binary |
@@ -30,6 +31,7 @@ mod doctor;
 mod drill;
 #[cfg(feature = "ec2")]
 mod ec2;
+mod engine;
 pub mod http;
 mod journal;
 mod key_files;

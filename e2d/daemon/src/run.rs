@@ -5,11 +5,8 @@
 //! that justifies an action is persisted before the action starts.
 
 mod apply;
-mod audit;
-mod auth_recorder;
 mod context;
 mod convert;
-mod delta_writer;
 #[cfg(feature = "ec2")]
 mod ec2;
 mod event;
@@ -18,9 +15,9 @@ mod liveness;
 mod machine;
 mod name;
 mod observe;
+mod owner;
 mod reconcile;
 mod renewal;
-mod replica;
 mod signals;
 
 use crate::admin;
@@ -28,12 +25,12 @@ use crate::admin::request::{Operation, RequestError};
 use crate::code::Code;
 use crate::config::{Config, MetricsTransport, Network};
 use crate::disk::{files, mount};
+use crate::engine::{Etcd as _, bucket_rules};
 use crate::http;
 use context::Context;
 use e2d_core::operator::RequestKind;
 use e2d_terminal::exit::{Exit, Failure};
 use event::Event;
-use observe::bucket_rules;
 use reconcile::{LoopExit, Reconciler};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -131,10 +128,6 @@ async fn serve(config: Config, signals: signals::Signals) -> Result<AfterLoop, F
     let (state_sender, published) = watch::channel(Arc::default());
     let (requests, incoming) = mpsc::channel(REQUEST_QUEUE);
     tasks.spawn(forward_requests(context.clone(), incoming, events.clone()));
-    tasks.spawn(bucket_rules::watch(context.clone()));
-    if let Some(replica) = &context.replica {
-        replica.start(context.config.snapshots.interval, &tasks);
-    }
 
     let service = admin::AdminService {
         picture: published,
@@ -257,7 +250,8 @@ async fn forward_requests(
 ) {
     while let Some(request) = requests.recv().await {
         if matches!(request.order, Operation::End { will: RequestKind::Pause, force: false, .. })
-            && let Some(why) = bucket_rules::veto_pause(&context).await
+            && let Some(engine) = &context.engine
+            && let Some(why) = bucket_rules::veto_pause(engine).await
         {
             let _ = request.answer.send(Err(RequestError::Refused(why).with_reason(Code::LifecycleRuleDangerous)));
         } else if events.send(Event::Request(request)).await.is_err() {

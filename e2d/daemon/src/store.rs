@@ -3,11 +3,12 @@
 use crate::config::store::StoreUrl;
 use crate::config::{KeyKind, Site, StoreAccess};
 use e2d_aws::{Bucket, KmsArn, KmsKey, S3Store};
-use e2d_backup::catalogue::{Contents, ListedSnapshot};
+use e2d_backup::catalogue::{self, Contents, ListedSnapshot};
 use e2d_backup::keys::{FileKey, Keys, MasterKey, MasterKeyError, Passphrase};
 use e2d_backup::replica::KeyedStore;
+use e2d_backup::snapshot::{Manifest, StoredSnapshot};
 use e2d_backup::store::{DirectoryStore, RootPolicy, Store, StoreError};
-use e2d_core::observe::{SnapshotInfo, StorePollError};
+use e2d_core::observe::{DamagedSnapshot, SnapshotInfo, StorePollError, UnreadableSnapshot};
 use e2d_pki::gossip::{SecretError, load_key_material, load_passphrase};
 use e2d_support::error::chain;
 use std::io;
@@ -110,4 +111,30 @@ pub(crate) fn snapshots(contents: &Contents) -> Vec<SnapshotInfo> {
         }
     };
     contents.archives.iter().map(seen).collect()
+}
+
+/// The maximum number of unreadable snapshots reported to the core.
+const MAX_UNREADABLE: usize = 16;
+
+/// Lists the newest snapshots that this node cannot decrypt or parse.
+pub(crate) fn unreadable(contents: &Contents) -> Vec<UnreadableSnapshot> {
+    let seen = |closed: &catalogue::UnreadableSnapshot| UnreadableSnapshot {
+        lineage: closed.lineage,
+        epoch: closed.name.epoch,
+        revision: closed.name.revision,
+        why: closed.reason.clone(),
+    };
+    let mut newest: Vec<&catalogue::UnreadableSnapshot> = contents.unreadable.iter().collect();
+    newest.sort_by_key(|closed| std::cmp::Reverse(closed.name));
+    newest.into_iter().take(MAX_UNREADABLE).map(seen).collect()
+}
+
+/// Lists the damaged snapshots whose manifest is readable.
+pub(crate) fn damaged(contents: &Contents) -> Vec<DamagedSnapshot> {
+    let snapshots = contents.damaged.iter().filter_map(|damaged| damaged.archive.as_deref());
+    let convert = |StoredSnapshot { id, manifest, .. }: &StoredSnapshot| {
+        let Manifest { lineage, epoch, revision, sealed, .. } = *manifest;
+        DamagedSnapshot { id: *id, lineage, epoch, revision, sealed }
+    };
+    snapshots.map(convert).collect()
 }

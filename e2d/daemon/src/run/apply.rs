@@ -5,9 +5,9 @@
 
 mod adopt;
 mod auth;
+mod backups;
 mod compare;
 mod damage;
-mod drill;
 mod etcd;
 mod final_delta;
 mod final_snapshot;
@@ -15,10 +15,8 @@ mod import;
 mod lineage;
 mod maintenance;
 mod prefetch;
-mod prune;
 mod restore;
 mod shutdown;
-mod snapshot;
 mod take_over;
 mod upgrade;
 
@@ -27,8 +25,8 @@ use super::convert::exit;
 use super::event::{Event, Outcome};
 use crate::code::Code;
 use crate::disk::files;
-use e2d_backup::retention::Pruner;
-use e2d_core::base::id::{MemberId, Revision};
+use crate::engine::Etcd;
+use e2d_core::base::id::MemberId;
 use e2d_core::decision::action::Action;
 use e2d_core::observe::{ExitCause, World};
 use e2d_core::plan::Track;
@@ -41,7 +39,7 @@ use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
-use tokio::sync::{Semaphore, mpsc, watch};
+use tokio::sync::{Semaphore, SemaphorePermit, mpsc, watch};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
@@ -58,7 +56,7 @@ pub(super) struct Executor {
     cancel: CancellationToken,
     /// Held while the delta writer watches etcd, so that a stop can wait for the watch to close. An open watch delays
     /// etcd's shutdown by seconds.
-    pub(super) watch_permit: Semaphore,
+    watch_permit: Semaphore,
     /// Ends the polling of etcd at shutdown. Without quorum, a poll would delay etcd's exit until it times out.
     pub(super) stop_polling: CancellationToken,
     /// The voters that are shutting down, while this node is too.
@@ -70,8 +68,16 @@ pub(super) struct Executor {
     /// Bytes downloaded by the current restore.
     fetched_bytes: AtomicU64,
     prefetch: Mutex<Option<prefetch::Prefetch>>,
-    /// Keeps the listing cursors between prunes.
-    pruner: tokio::sync::Mutex<Pruner>,
+}
+
+impl Etcd for Executor {
+    async fn client(&self) -> Result<Client, CallError> {
+        Executor::client(self).await
+    }
+
+    async fn watch_permit(&self) -> Option<SemaphorePermit<'_>> {
+        self.watch_permit.acquire().await.ok()
+    }
 }
 
 impl Executor {
@@ -94,7 +100,6 @@ impl Executor {
             snapshot_lock: tokio::sync::Mutex::new(()),
             fetched_bytes: AtomicU64::new(0),
             prefetch: Mutex::default(),
-            pruner: tokio::sync::Mutex::default(),
         });
 
         match child::find(&executor.context.data_dir)? {
@@ -130,11 +135,6 @@ impl Executor {
     pub(super) async fn client(&self) -> Result<Client, CallError> {
         let client = Client::new(MemberAddress::Unix(self.context.state_dir.join(socket::CLIENT)), None, None).await?;
         client.with_session(self.context.etcd_session.clone()).await
-    }
-
-    /// Returns the revision that the local etcd has applied.
-    pub(super) async fn applied(&self) -> Result<Revision, CallError> {
-        Ok(self.client().await?.status().await?.revision)
     }
 
     fn set_child(&self, child: Child) {

@@ -1,6 +1,5 @@
 //! Startup checks, and the state that all tasks share: paths, etcd binaries, the backup store and keys.
 
-use super::replica::Replicator;
 use super::{machine, name};
 use crate::code::Code;
 use crate::config::value::Size;
@@ -8,11 +7,12 @@ use crate::config::{Config, Keys, Security, Site, etcd_path};
 use crate::degraded::Degraded;
 use crate::disk::{RESTORED_DATABASE, SCRATCH, foreign_owner, store_dir};
 use crate::drill;
+use crate::engine::Engine;
+use crate::engine::replica::Replicator;
 use crate::key_files::{self, Certificates};
 use crate::store;
 use camino::{Utf8Path, Utf8PathBuf};
-use e2d_backup::replica::{KeyedStore, Route};
-use e2d_backup::restorable::Auditor;
+use e2d_backup::replica::KeyedStore;
 use e2d_backup::store::{DirectoryStore, RootPolicy, Store};
 use e2d_core::base::code::Code as CoreCode;
 use e2d_core::base::id::BootId;
@@ -33,7 +33,7 @@ use std::io;
 use std::net::{IpAddr, SocketAddr};
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::sync::{Arc, PoisonError, RwLock};
-use std::time::{Duration, Instant};
+use std::time::Instant;
 use tokio::sync::watch;
 
 /// The configuration and resources of one daemon process.
@@ -50,8 +50,8 @@ pub(crate) struct Context {
     pub(crate) store: Option<Arc<dyn Store>>,
     /// The backup encryption keys.
     pub(crate) backup_keys: e2d_backup::keys::Keys,
-    /// Audits the backup store, if there is one.
-    pub(super) auditor: Option<Arc<Auditor>>,
+    /// The backup engine, if there is a store.
+    pub(super) engine: Option<Arc<Engine>>,
     pub(super) replica: Option<Arc<Replicator>>,
     /// This node's name and URLs.
     pub(crate) me: LocalNode,
@@ -62,7 +62,7 @@ pub(crate) struct Context {
     /// The login to the local etcd, if credentials are configured.
     pub(crate) etcd_session: Option<Arc<Session>>,
     /// Conditions that put the cluster at risk.
-    pub(crate) degraded: Degraded,
+    pub(crate) degraded: Arc<Degraded>,
     /// Gossip addresses from peer discovery.
     pub(crate) discovered: watch::Sender<BTreeSet<SocketAddr>>,
     /// Gossip addresses of the members in the lineage object, for when discovery is down.
@@ -126,7 +126,6 @@ impl Context {
             key_failure(Code::BackupKeyInvalid, error.into(), "check the backup encryption keys; nothing was changed")
         })?;
         let replica = replicator(&config, store.as_ref(), &backup_keys, &data_dir)?;
-        let auditor = store.clone().map(|store| Arc::new(Auditor::new(store, backup_keys.clone())));
 
         let etcd_session = etcd_session(&config, certificates.as_ref(), &data_dir).map_err(|error| {
             permanent_failure(Code::AuthCredentialsInvalid, error, "fix the etcd credentials; nothing was changed")
@@ -137,6 +136,14 @@ impl Context {
         let (state_dir, lock) = prepare_state_dir(&data_dir, store_path.as_deref())?;
         name::save(config.label.as_ref(), &state_dir);
 
+        let engine = store.clone().map(|store| {
+            let primary = KeyedStore { store, keys: backup_keys.clone() };
+            Engine::new(primary, replica.clone(), config.site.clone(), config.snapshots, state_dir.clone())
+        });
+        // The engine's conditions and timestamps are the node's.
+        let degraded = engine.as_ref().map(|engine| engine.degraded.clone()).unwrap_or_default();
+        let epoch = engine.as_ref().map_or_else(Instant::now, |engine| engine.started);
+
         Ok(Self {
             config,
             data_dir,
@@ -145,7 +152,7 @@ impl Context {
             restore_unavailable,
             store,
             backup_keys,
-            auditor,
+            engine,
             replica,
             me,
             policy,
@@ -153,12 +160,16 @@ impl Context {
             etcd_session,
             keyring: RwLock::new(keyring),
             config_drift: RwLock::new(None),
-            degraded: Degraded::default(),
+            degraded,
             discovered: watch::Sender::default(),
             stored_member_addresses: watch::Sender::default(),
-            epoch: Instant::now(),
+            epoch,
             _lock: lock,
         })
+    }
+
+    pub(super) fn engine(&self) -> Result<&Engine, String> {
+        self.engine.as_deref().ok_or_else(|| "no backup store is configured".to_owned())
     }
 
     /// Returns the monotonic time since [`Self::epoch`].
@@ -214,16 +225,11 @@ fn replicator(
     data_dir: &Utf8Path,
 ) -> Result<Option<Arc<Replicator>>, Failure> {
     let (Some(settings), Some(store)) = (&config.cluster.replica, store) else { return Ok(None) };
-    let replica = store::open_secondary(&settings.access).map_err(|error| {
-        key_failure(Code::BackupKeyInvalid, error.into(), "check the replica's master keys; nothing was changed")
-    })?;
     let source = KeyedStore { store: store.clone(), keys: keys.clone() };
-    let route = Route::new(source, replica, settings.keep.clone(), datadir::state_dir(data_dir));
-
-    let snapshots = &config.snapshots;
-    let backup_interval =
-        if snapshots.delta_interval.is_zero() { snapshots.interval } else { snapshots.delta_interval };
-    Ok(Some(Replicator::new(route, settings.interval, backup_interval)))
+    let opened = Replicator::open(settings, source, &config.snapshots, datadir::state_dir(data_dir));
+    opened.map(Some).map_err(|error| {
+        key_failure(Code::BackupKeyInvalid, error.into(), "check the replica's master keys; nothing was changed")
+    })
 }
 
 /// Loads the certificates, after reissuing any that are not yet valid.
@@ -390,13 +396,8 @@ fn policy(config: &Config, has_store: bool) -> Policy {
         resumes: config.health.resumes,
         imports: config.health.imports || config.cluster.restore_from.is_some(),
         follows: config.health.follows,
-        archive_interval: config.snapshots.interval,
-        // Only a new snapshot can change what retention keeps.
-        prune_interval: config.snapshots.interval.clamp(Duration::from_secs(10), Duration::from_hours(1)),
-        drill_interval: config.snapshots.drill_interval,
-        records_changes: !config.snapshots.delta_interval.is_zero(),
         defrag_gain_bytes: config.etcd.defrag_gain_bytes,
-        ..Policy::default()
+        ..crate::engine::policy(&config.snapshots)
     }
 }
 

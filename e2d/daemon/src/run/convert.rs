@@ -5,40 +5,12 @@ use crate::config::{KeyPair, Security};
 use crate::disk::foreign_owner;
 use crate::status::full_disk::DISK_FULL;
 use camino::Utf8Path;
-use e2d_backup::catalogue::{self, Contents};
-use e2d_backup::snapshot::{Manifest, StoredSnapshot};
 use e2d_core::decision::action::{Cluster, Launch};
-use e2d_core::observe::{self, DamagedSnapshot, DataDir, DiskData, ExitCause, UnreadableSnapshot};
+use e2d_core::observe::{self, DataDir, DiskData, ExitCause};
 use e2d_etcd::child::{Cause, Exit};
 use e2d_etcd::datadir::Contents as Data;
 use e2d_etcd::launch::{self, Start, Tls, Tuning, Url, UrlError, Urls};
 use e2d_etcd::version::EtcdVersion;
-
-/// The maximum number of unreadable snapshots reported to the core.
-const MAX_UNREADABLE: usize = 16;
-
-/// Lists the newest snapshots that this node cannot decrypt or parse.
-pub(crate) fn unreadable(contents: &Contents) -> Vec<UnreadableSnapshot> {
-    let seen = |closed: &catalogue::UnreadableSnapshot| UnreadableSnapshot {
-        lineage: closed.lineage,
-        epoch: closed.name.epoch,
-        revision: closed.name.revision,
-        why: closed.reason.clone(),
-    };
-    let mut newest: Vec<&catalogue::UnreadableSnapshot> = contents.unreadable.iter().collect();
-    newest.sort_by_key(|closed| std::cmp::Reverse(closed.name));
-    newest.into_iter().take(MAX_UNREADABLE).map(seen).collect()
-}
-
-/// Lists the damaged snapshots whose manifest is readable.
-pub(crate) fn damaged(contents: &Contents) -> Vec<DamagedSnapshot> {
-    let snapshots = contents.damaged.iter().filter_map(|damaged| damaged.archive.as_deref());
-    let convert = |StoredSnapshot { id, manifest, .. }: &StoredSnapshot| {
-        let Manifest { lineage, epoch, revision, sealed, .. } = *manifest;
-        DamagedSnapshot { id: *id, lineage, epoch, revision, sealed }
-    };
-    snapshots.map(convert).collect()
-}
 
 /// Converts an inspection of the data directory into the planner's type. `etcd_version` is that of the binary that
 /// would be started, which cannot run on data of a newer cluster version.

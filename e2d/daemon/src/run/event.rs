@@ -1,15 +1,15 @@
 //! The events that observers and the executor send to the reconciler.
 
 use crate::admin::request::{Request, SnapshotReceipt};
-use crate::metrics::RecordedDrill;
-use e2d_backup::restorable::Audit;
+use crate::engine::audit::Audited;
+use crate::engine::poller::Polled;
+use crate::engine::progress::DeltaProgress;
 use e2d_core::base::id::{ClusterId, MemberId, NodeId, Revision};
 use e2d_core::base::time::Moment;
 use e2d_core::base::version::{Release, Server};
 use e2d_core::decision::action::Action;
-use e2d_core::observe::{DataDir, Defragmented, ExitCause, Gate, Member, Status, StorePollError, StoreView, Version};
+use e2d_core::observe::{DataDir, Defragmented, ExitCause, Gate, Member, Status, StorePollError};
 use e2d_core::plan::Track;
-use e2d_core::protocol::audit;
 use e2d_core::protocol::cloud::Listing;
 use e2d_core::protocol::divergence::HashReport;
 use e2d_core::protocol::lifecycle::Readiness;
@@ -38,17 +38,8 @@ pub(super) enum Event {
     Etcd(Box<EtcdPoll>),
     Versions(VersionEvent),
     Exited(ExitCause),
-    Store {
-        /// The sequence number of the latest poll request when this poll started.
-        request_seq: u64,
-        poll: Box<Result<StorePoll, StorePollError>>,
-    },
-    /// The backup store was audited, starting at `at`.
-    Audited {
-        duty: Box<audit::Duty>,
-        at: Moment,
-        result: Result<Audit, String>,
-    },
+    Store(Polled),
+    Audited(Audited),
     /// A cluster's liveness record was polled, starting at `at`.
     Liveness {
         cluster: ClusterId,
@@ -117,6 +108,24 @@ pub(super) enum Event {
     Reexec,
 }
 
+impl From<Polled> for Event {
+    fn from(polled: Polled) -> Self {
+        Self::Store(polled)
+    }
+}
+
+impl From<Audited> for Event {
+    fn from(audited: Audited) -> Self {
+        Self::Audited(audited)
+    }
+}
+
+impl From<DeltaProgress> for Event {
+    fn from(progress: DeltaProgress) -> Self {
+        Self::DeltaProgress(progress)
+    }
+}
+
 /// This node's state, for the lifecycle hooks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Lifecycle {
@@ -124,55 +133,6 @@ pub(super) enum Lifecycle {
     Running(Readiness),
     /// etcd has stopped, and the instance may be killed.
     Drained,
-}
-
-/// The progress of the delta writer.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum DeltaProgress {
-    /// The store has all changes up to this revision.
-    Through(Revision),
-    /// A delta with this replay cost in bytes was uploaded.
-    Uploaded(u64),
-    /// The chain broke, and a new one starts at this revision.
-    Restarted(Revision),
-    /// Uploads after this revision are failing with this error.
-    Stalled(Revision, String),
-}
-
-/// The result of polling the backup store.
-#[derive(Debug)]
-pub(super) struct StorePoll {
-    /// The input for the core.
-    pub(super) view: StoreView,
-    /// When the newest verified snapshot was taken, by its writer's clock. For display only.
-    pub(super) verified_at: Option<jiff::Timestamp>,
-    /// The time span of the backups. For display only.
-    pub(super) restorable: Option<crate::proto::Restorable>,
-    /// The last restore drill of this lineage.
-    pub(super) drilled: Option<RecordedDrill>,
-    /// The number of snapshots beyond the listing limit.
-    pub(super) omitted_snapshots: u32,
-    /// The key that signed the lineage object.
-    pub(super) owner_key: OwnerKey,
-    /// The highest revision that the stored epoch is known to have backed up.
-    pub(super) last_written: Revision,
-    /// The version of a truncated lineage object, which `view` lacks.
-    pub(super) truncated_lineage: Option<Version>,
-    /// Whether the replica has backups. It is read only while the store is empty.
-    pub(super) replica_in_use: Option<Result<bool, String>>,
-}
-
-/// The gossip key that produced the lineage object's owner MAC.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum OwnerKey {
-    /// The current key.
-    Newest,
-    /// The previous key, during a rotation.
-    Previous,
-    /// The well-known key of clusters without TLS, which proves nothing.
-    Keyless,
-    /// An unknown key.
-    Unknown,
 }
 
 /// The result of an action.

@@ -4,8 +4,8 @@
 
 use super::context::Context;
 use super::event::Event;
-use super::observe::store::report_poll;
 use crate::code::Code;
+use crate::engine::poller::report_poll;
 use crate::store::classify_error;
 use e2d_backup::delta::Stream;
 use e2d_backup::store::Store;

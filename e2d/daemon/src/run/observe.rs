@@ -1,19 +1,17 @@
 //! Observers: background tasks that poll etcd, the backup store, the disk and the cloud, and send events.
 
 mod auth;
-pub(super) mod bucket_rules;
 mod cloud_program;
 pub(super) mod disk;
 mod etcd;
-pub(super) mod pace;
-pub(super) mod store;
 mod versions;
 
 use super::apply::Executor;
-use super::auth_recorder;
 use super::context::Context;
-use super::delta_writer;
 use super::event::{Event, Lifecycle};
+use crate::disk::DATABASE;
+use crate::engine::poller::{self, RestoreChecks};
+use crate::engine::{self, auth_recorder, delta_writer};
 use e2d_core::plan::deltas::DeltaStream;
 use e2d_core::protocol::audit;
 use e2d_core::protocol::lifecycle::Readiness;
@@ -71,18 +69,21 @@ pub(super) fn start(
     tasks.spawn(versions::run(context.clone(), executor.clone(), events.clone(), activity.clone()));
     let polling = etcd::run(context.clone(), executor.clone(), events.clone(), activity);
     tasks.spawn(executor.stop_polling.clone().run_until_cancelled_owned(Box::pin(polling)));
-    if context.store.is_some() {
-        tasks.spawn(store::run(context.clone(), events.clone(), pace));
-    }
 
-    let (recording, delta_stream) = watch::channel(None);
-    tasks.spawn(delta_writer::run(context.clone(), executor.clone(), events.clone(), delta_stream));
-
+    let recording = watch::Sender::new(None);
     let audit = watch::Sender::new(None);
-    tasks.spawn(super::audit::run(context.clone(), events.clone(), audit.subscribe()));
-
-    let (auth, auth_state) = watch::channel(None);
-    tasks.spawn(auth_recorder::run(context.clone(), auth_state));
+    let auth = watch::Sender::new(None);
+    if let Some(engine) = &context.engine {
+        let checks = RestoreChecks {
+            restore_from: context.config.cluster.restore_from.clone(),
+            compares_replica: !context.data_dir.join(DATABASE).exists(),
+        };
+        tasks.spawn(poller::run(engine.clone(), checks, events.clone(), pace));
+        tasks.spawn(delta_writer::run(engine.clone(), executor.clone(), events.clone(), recording.subscribe()));
+        tasks.spawn(engine::audit::run(engine.clone(), events.clone(), audit.subscribe()));
+        tasks.spawn(auth_recorder::run(engine.clone(), auth.subscribe()));
+        engine.start(tasks);
+    }
 
     let (liveness, liveness_job) = watch::channel(None);
     tasks.spawn(super::liveness::run(context.clone(), events.clone(), liveness_job));

@@ -24,8 +24,10 @@ use super::observe::{self, Observers};
 use super::signals::Signals;
 use crate::code::Code;
 use crate::disk::files::StateFiles;
+use crate::engine::health::BackupHealth;
+use crate::engine::poller::{self, Polled};
+use crate::engine::{progress, send_if_changed};
 use crate::metrics::PublishedState;
-use backups::BackupHealth;
 use e2d_core::base::id::NodeId;
 use e2d_core::base::time::Moment;
 use e2d_core::decision::action::{Action, Kind, Refusal};
@@ -77,7 +79,7 @@ impl RefusedRunError {
     /// Returns the next step for the operator.
     pub(super) fn hint(&self) -> &'static str {
         match &self.0 {
-            Refusal::ForeignStore(what) if what.contains(observe::store::IS_REPLICA) => {
+            Refusal::ForeignStore(what) if what.contains(poller::IS_REPLICA) => {
                 "nothing was changed; pass the replica as --restore-from, and set --snapshot-url to an empty store"
             }
             Refusal::ForeignStore(_) => {
@@ -260,14 +262,15 @@ impl Reconciler {
             Event::Exited(cause) => self.on_etcd_exited(cause),
 
             // Discard a poll that predates this node's last write or an operator's request. Its errors still count.
-            Event::Store { request_seq, poll } if request_seq < self.store_polling.valid_from && poll.is_ok() => {}
-            Event::Store { request_seq, poll } => {
+            Event::Store(Polled { request_seq, poll })
+                if request_seq < self.store_polling.valid_from && poll.is_ok() => {}
+            Event::Store(Polled { request_seq, poll }) => {
                 if poll.is_ok() {
                     self.store_polling.completed = request_seq;
                 }
                 self.on_store_poll(*poll);
             }
-            Event::Audited { duty, at, result } => self.on_audit(&duty, at, result),
+            Event::Audited(audited) => self.on_audit(audited),
             Event::Liveness { cluster, at, poll } => self.world.observe_liveness(cluster, at, poll),
 
             Event::DiskRevision(revision) => self.world.observe_disk_revision(revision),
@@ -300,7 +303,7 @@ impl Reconciler {
             Event::StartupCheck(check) => drop(self.startup_checks.insert(check.from.node, check)),
             Event::Done { track, action, outcome } => self.on_action_done(track, &action, &outcome),
             Event::Hashed { hash, took } => self.on_hashed(hash, took),
-            Event::DeltaProgress(progress) => self.on_delta_progress(progress),
+            Event::DeltaProgress(report) => progress::on_delta(&mut self.world, &mut self.metrics.numbers, report),
 
             Event::Reload => self.reload().await,
             Event::Restoring(bytes) => self.world.on_restore_progress(Some(bytes)),
@@ -365,7 +368,7 @@ impl Reconciler {
         self.executor.prefetch(&self.world);
 
         self.count_verdicts(&plan.report);
-        self.track_backup_lag(plan.recording);
+        progress::track_lag(&self.world, &mut self.metrics.numbers, plan.recording);
         self.supervise_backups();
         if self.world.stopping {
             self.executor.leaving_voters.send_replace(plan::stop::leaving_voters(&self.world));
@@ -426,13 +429,4 @@ impl Reconciler {
 
         None
     }
-}
-
-/// Stores a value, and wakes the receivers only if it differs from the previous one.
-fn send_if_changed<T: PartialEq>(sender: &watch::Sender<T>, value: T) {
-    sender.send_if_modified(|current| {
-        let has_changed = *current != value;
-        *current = value;
-        has_changed
-    });
 }

@@ -6,7 +6,7 @@
 use super::Executor;
 use crate::code::Code;
 use crate::disk::DATABASE;
-use crate::run::auth_recorder;
+use crate::engine::auth_recorder;
 use camino::Utf8PathBuf;
 use e2d_backup::database::{Database, DatabaseError, Lease, Record};
 use e2d_backup::delta::{self, ChainEnd, Delta, DeltaError, RevisionDigest, Stream, WriteError, Writer};
@@ -47,7 +47,9 @@ impl Executor {
     /// after a permanent error such as compacted revisions, which is logged.
     pub(super) async fn upload_final_delta(&self, world: &World) -> FinalDelta {
         // Authentication may have been enabled since the last poll of etcd, and deltas do not record that.
-        auth_recorder::flush(&self.context, world).await;
+        if let Some(engine) = &self.context.engine {
+            auth_recorder::flush(engine, world, self.context.data_dir.join(DATABASE)).await;
+        }
 
         // There is no stream if deltas are off or suspended, or if the epoch has ended or has no verified snapshot.
         let Some(recording) = deltas::stream_to_flush(world) else { return FinalDelta::Done };

@@ -1,8 +1,8 @@
 //! Takes the final snapshot of an epoch from a stopped member's disk, including uncommitted entries.
 
-use super::snapshot::{VerifyError, write};
 use super::{Executor, damage};
 use crate::disk::SCRATCH;
+use crate::engine::snapshot::{VerifyError, write};
 use crate::run::event::Outcome;
 use e2d_backup::catalogue::{self, ListedSnapshot};
 use e2d_backup::snapshot::{Manifest, SnapshotMetadata, StoredSnapshot};
@@ -58,7 +58,7 @@ impl Executor {
             None => Box::pin(self.store_copy(&**store, membership, node, data, world)).await?,
         };
 
-        let verified = self.verify(&**store, &snapshot, node).await;
+        let verified = self.context.engine()?.verify(&**store, &snapshot, node).await;
 
         // One damaged snapshot may be the store's fault. Blame the local data only if a final snapshot has failed
         // before, and that data also keeps etcd from starting.

@@ -33,7 +33,7 @@ impl Executor {
             let failed = |error| format!("--restore-from: {}", chain(&error));
             let selected = restore_from::select(settings, site, scratch).await.map_err(failed)?;
             let snapshot = selected.import((&**store, keys), scratch).await.map_err(failed)?;
-            self.verify(&**store, &snapshot, node).await.map_err(|error| error.to_string())?;
+            self.context.engine()?.verify(&**store, &snapshot, node).await.map_err(|error| error.to_string())?;
 
             if selected.has_outdated_users {
                 tracing::warn!(reason = %Code::AuthChangesLost, "{}", auth::OUTDATED_USERS_WARNING);
@@ -49,7 +49,7 @@ impl Executor {
         let imported =
             legacy_backup::import(legacy, site.ca_key.as_deref(), &site.etcd_auth, (&**store, keys), scratch).await;
         let snapshot = imported.map_err(|error| chain(&error))?;
-        self.verify(&**store, &snapshot, node).await.map_err(|error| error.to_string())?;
+        self.context.engine()?.verify(&**store, &snapshot, node).await.map_err(|error| error.to_string())?;
 
         tracing::info!(backup, archive = %snapshot.id, "imported Go e2d backup");
         Ok(())

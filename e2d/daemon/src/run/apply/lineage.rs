@@ -2,7 +2,7 @@
 
 use super::Executor;
 use crate::run::event::Outcome;
-use crate::run::observe::store::owner_mac;
+use crate::run::owner::owner_mac;
 use e2d_backup::lineage;
 use e2d_backup::store::{Condition, Store, StoreError};
 use e2d_core::observe::Version;

@@ -8,7 +8,7 @@ use super::Executor;
 use super::final_delta::FinalDelta;
 use crate::code::Code;
 use crate::disk::DATABASE;
-use crate::run::audit::AuditedStore;
+use crate::engine::audit::AuditedStore;
 use crate::run::liveness;
 use crate::run::observe::disk;
 use e2d_backup::database::Database;
@@ -66,7 +66,8 @@ impl Executor {
                 return true;
             }
         };
-        let (Some(membership), Some(mut store)) = (membership, AuditedStore::open(&self.context)) else {
+        let store = self.context.engine.as_deref().map(AuditedStore::open);
+        let (Some(membership), Some(mut store)) = (membership, store) else {
             // No snapshot is required: snapshots are off, this node never served clients, or its epoch has ended.
             if final_delta == FinalDelta::Done {
                 liveness::record_shutdown(&self.context, world, local_revision, None).await;
@@ -145,7 +146,7 @@ impl Executor {
         let upload = snapshot::write(&*store, keys, &metadata, SnapshotForm::Bare, Compression::default(), &mut file);
         let snapshot = timeout(limit, upload).await.map_err(|_| "uploading the snapshot timed out")??;
 
-        self.verify(&*store, &snapshot, metadata.node_id).await?;
+        self.context.engine()?.verify(&*store, &snapshot, metadata.node_id).await?;
         Ok(())
     }
 

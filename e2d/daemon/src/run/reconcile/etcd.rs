@@ -2,7 +2,7 @@
 
 use super::Reconciler;
 use crate::code::Code;
-use crate::run::auth_recorder;
+use crate::engine::auth_recorder;
 use crate::run::event::{EtcdPoll, VersionEvent};
 use e2d_core::decision::action::Kind;
 use e2d_core::observe::{ExitCause, Gate, PortGate, Process, Seen};
@@ -45,16 +45,6 @@ impl Reconciler {
                 }
             }
         }
-    }
-
-    /// Passes the auth state to the recorder, if authentication is or ever was enabled.
-    fn record_auth(&self) {
-        let Some(state) = self.world.etcd.auth else { return };
-        let Some(observed) = auth_recorder::observed(&self.world, state) else { return };
-        let has_record = self.world.last_store_view().is_some_and(|view| view.auth.record.is_some());
-        self.observers.auth.send_if_modified(|latest| {
-            (state.enabled || has_record || latest.is_some()) && latest.replace(observed) != Some(observed)
-        });
     }
 
     /// Records a poll of the local etcd in the world, and notifies systemd the first time etcd serves clients.
@@ -113,7 +103,7 @@ impl Reconciler {
             self.on_database_size(space, at);
         }
 
-        self.record_auth();
+        auth_recorder::assign(&self.world, &self.observers.auth);
         self.world.clear_failures_if_stable();
 
         let became_ready = !self.service.ready && self.world.serves() && self.world.runs() == Some(Gate::Open);

@@ -2,10 +2,10 @@
 
 use super::Reconciler;
 use crate::code::Code;
+use crate::engine::progress;
 use crate::run::event::Outcome;
 use e2d_core::base::id::Epoch;
 use e2d_core::decision::action::{Action, Kind, StopReason};
-use e2d_core::observe::Seen;
 use e2d_core::plan::Track;
 
 impl Reconciler {
@@ -17,7 +17,6 @@ impl Reconciler {
     /// counts as a successful action.
     pub(super) fn on_action_done(&mut self, track: Track, action: &Action, outcome: &Outcome) {
         let kind = action.kind();
-        let now = self.world.now;
         let decision = self.busy[track as usize].take().unwrap_or_default();
         if track == Track::Backup {
             // No snapshot is in progress any more.
@@ -74,8 +73,7 @@ impl Reconciler {
             (Action::Defragment { member, .. }, Outcome::Defragmented(done)) => self.defragmented(*member, *done),
             (Action::LiftAlarm { members }, _) => self.world.on_nospace_disarmed(members),
             (Action::Archive, Outcome::SnapshotTaken(receipt)) if self.is_current(receipt.epoch) => {
-                self.world.archived = Some(Seen { value: receipt.revision, at: now });
-                self.world.upkeep.replay_bytes = 0;
+                progress::on_snapshot(&mut self.world, receipt.revision);
             }
             _ => {}
         }

@@ -1,8 +1,8 @@
 //! Decides when etcd and the backup store are polled, and which actions need a fresh listing.
 
 use super::{Reconciler, send_if_changed};
+use crate::engine::pace::SETTLED_POLL_INTERVAL;
 use crate::run::observe::Activity;
-use crate::run::observe::pace::SETTLED_POLL_INTERVAL;
 use e2d_core::base::id::{BootId, NodeId, Nonce};
 use e2d_core::base::time::Moment;
 use e2d_core::decision::action::Action;

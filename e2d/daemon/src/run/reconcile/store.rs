@@ -1,22 +1,14 @@
-//! Handles polls of the backup store, and the delta writer's progress.
+//! Handles polls of the backup store.
 
 use super::Reconciler;
-use crate::code::Code;
-use crate::metrics::DeltaCoverage;
-use crate::run::event::{DeltaProgress, OwnerKey, StorePoll};
-use crate::run::observe::store::foreign_owner_error;
-use e2d_core::base::id::Revision;
+use crate::engine::poller::StorePoll;
+use crate::engine::progress;
+use crate::run::owner::{OwnerKey, foreign_owner_error, owner_key};
 use e2d_core::observe::{DataDir, StorePollError, StoreView, Version};
-use e2d_core::plan::deltas::{self, DeltaStream};
-use e2d_core::protocol::audit;
 use e2d_core::state::lineage::Lineage;
 use e2d_core::state::local_state::Phase;
 use e2d_core::state::node_details::BootstrapVeto;
-use std::time::Duration;
-use tokio::time::Instant;
-
-/// How long backups must lag before the upload error is reported.
-const LAG_WARNING: Duration = Duration::from_secs(30);
+use std::sync::Arc;
 
 impl Reconciler {
     /// Records a poll of the backup store in the world and the metrics.
@@ -36,38 +28,25 @@ impl Reconciler {
             OwnerKey::Unknown => false,
         };
 
-        let trusted = poll.and_then(|mut poll| match &poll.view.lineage {
-            Some((lineage, _)) if !is_trusted(poll.owner_key, lineage) => Err(foreign_owner_error(lineage)),
-            _ => {
-                // Tells the planner to sign the object again with the current key.
-                poll.view.former_mark = poll.owner_key != OwnerKey::Newest;
-                Ok(poll)
+        let trusted = poll.and_then(|mut poll| {
+            let Some((lineage, _)) = &poll.view.lineage else { return Ok(poll) };
+            let signed_with = owner_key(&self.context.keyring(), lineage, &poll.owner);
+            if !is_trusted(signed_with, lineage) {
+                return Err(foreign_owner_error(lineage));
             }
+
+            // Tells the planner to sign the object again with the current key.
+            poll.view.former_mark = signed_with != OwnerKey::Newest;
+            Ok(poll)
         });
 
         match trusted {
             Ok(StorePoll { truncated_lineage: Some(version), view, .. }) => self.on_truncated_lineage(version, &view),
             Ok(poll) => {
-                // `numbers_mut` may clone the metrics.
-                let has_changed = self.metrics.numbers.verified_at != poll.verified_at
-                    || self.metrics.numbers.left_out != poll.omitted_snapshots;
-                if has_changed {
-                    let stats = self.numbers_mut();
-                    stats.verified_at = poll.verified_at;
-                    stats.left_out = poll.omitted_snapshots;
-                }
-                self.numbers_mut().restorable = poll.restorable;
-                if self.metrics.numbers.drilled != poll.drilled {
-                    self.numbers_mut().drilled = poll.drilled;
-                }
-
                 if let Some(in_use) = &poll.replica_in_use {
                     self.on_replica_read(in_use);
                 }
-                if let Some((lineage, _)) = &poll.view.lineage {
-                    self.world.observe_last_written(lineage.cluster_id(), poll.last_written);
-                }
-                self.world.observe_store(Ok(poll.view));
+                progress::on_poll(&mut self.world, Arc::make_mut(&mut self.metrics.numbers), poll);
             }
             Err(error) => {
                 self.numbers_mut().store_errors += 1;
@@ -104,81 +83,5 @@ impl Reconciler {
         };
         let error = in_use.as_ref().err().map(|error| format!("cannot read the replica: {error}"));
         self.backups.replica_error = error;
-    }
-
-    /// Records a report from the delta writer in the world, for the planner, and in the metrics.
-    ///
-    /// In the metrics, `changes` has the backed-up revision and when the backups last had every write. `not_recorded`
-    /// is the upload error in the node's status, and is empty while uploads work.
-    pub(super) fn on_delta_progress(&mut self, progress: DeltaProgress) {
-        match progress {
-            // The stored deltas now reach this revision.
-            DeltaProgress::Through(through) => {
-                self.world.upkeep.recorded = Some(through);
-                if !self.metrics.numbers.not_recorded.is_empty() {
-                    self.numbers_mut().not_recorded.clear();
-                }
-
-                // Deltas cannot be restored without a base snapshot.
-                if deltas::are_restorable(&self.world) {
-                    self.set_backed_up_revision(through);
-                }
-            }
-            // Tracks how much a restore would have to replay on top of the last snapshot.
-            DeltaProgress::Uploaded(cost) => self.world.upkeep.replay_bytes += cost,
-            // The chain of deltas broke. The new one needs a snapshot at or after this revision.
-            DeltaProgress::Restarted(at) => self.world.record_begins = Some(at),
-            DeltaProgress::Stalled(through, why) => {
-                // If no upload has succeeded yet, start measuring the lag now.
-                if self.metrics.numbers.changes.is_none() && deltas::are_restorable(&self.world) {
-                    self.set_backed_up_revision(through);
-                }
-
-                // A brief stall is not reported, and a long one is logged once.
-                let is_new_stall = self.metrics.numbers.not_recorded.is_empty();
-                match self.metrics.numbers.changes {
-                    Some(DeltaCoverage { complete_at, .. }) if complete_at.elapsed() < LAG_WARNING => return,
-                    Some(DeltaCoverage { through, .. }) if is_new_stall => {
-                        tracing::warn!(
-                            %through,
-                            error = why,
-                            reason = %Code::DeltaUploadFailed,
-                            "delta uploads are failing; recent writes are not backed up"
-                        );
-                    }
-                    _ => {}
-                }
-                self.numbers_mut().not_recorded = why;
-            }
-        }
-    }
-
-    fn set_backed_up_revision(&mut self, through: Revision) {
-        let complete_at = self.metrics.numbers.changes.map_or_else(Instant::now, |changes| changes.complete_at);
-        self.numbers_mut().changes = Some(DeltaCoverage { through, complete_at });
-    }
-
-    /// Tracks when the store last had all of etcd's revisions, while this node writes deltas.
-    pub(super) fn track_backup_lag(&mut self, recording: Option<DeltaStream>) {
-        if recording.is_none() && !self.metrics.numbers.not_recorded.is_empty() {
-            self.numbers_mut().not_recorded.clear();
-        }
-        // The writer reports nothing until its watch delivers a change, which an idle cluster may never do.
-        if self.metrics.numbers.changes.is_none()
-            && let Some(DeltaStream { from, .. }) = recording
-            && self.world.status().is_some_and(|status| status.revision <= from)
-            && deltas::are_restorable(&self.world)
-        {
-            self.set_backed_up_revision(from);
-        }
-        let Some(mut changes) = self.metrics.numbers.changes else { return };
-        if recording.is_none() {
-            self.numbers_mut().changes = None;
-        } else if self.world.status().is_some_and(|status| status.revision <= changes.through)
-            && audit::loss(&self.world).is_none()
-        {
-            changes.complete_at = Instant::now();
-            self.numbers_mut().changes = Some(changes);
-        }
     }
 }

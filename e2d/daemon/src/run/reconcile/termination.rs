@@ -2,8 +2,9 @@
 
 use super::{IDLE_TICK, LoopExit, Reconciler};
 use crate::code::Code;
+use crate::engine::bucket_rules;
 use crate::run::event::{Event, Lifecycle};
-use crate::run::observe::{bucket_rules, disk};
+use crate::run::observe::disk;
 use e2d_core::decision::report::Report;
 use e2d_core::observe::{ExitCause, Process, Seen};
 use e2d_core::protocol::lifecycle;
@@ -94,7 +95,9 @@ impl Reconciler {
                     self.flush_replica().await;
                     // Scaling to zero leaves only the backups, as a pause does, so check that no lifecycle rule deletes
                     // them.
-                    bucket_rules::check(&self.context).await;
+                    if let Some(engine) = &self.context.engine {
+                        bucket_rules::check(engine).await;
+                    }
                     tracing::info!("drained; waiting for the instance to shut down");
                     self.observers.lifecycle.send_replace(Lifecycle::Drained);
                 } else if self.world.now.since(stopped_at) > FLUSH_TIMEOUT {

@@ -6,9 +6,12 @@
 mod lag;
 
 use crate::code::Code;
+use crate::config::{Replica, Snapshots};
 use crate::degraded::Degraded;
 use crate::proto;
-use e2d_backup::replica::{Copier, DeltaCopier, Plan, Reach, ReplicaError, Route};
+use crate::store::{self, KeysError};
+use camino::Utf8PathBuf;
+use e2d_backup::replica::{Copier, DeltaCopier, KeyedStore, Plan, Reach, ReplicaError, Route};
 use e2d_backup::store::StoreError;
 use e2d_core::base::id::{Epoch, NodeId, Revision};
 use e2d_core::observe::World;
@@ -35,8 +38,8 @@ const FLUSH_TIMEOUT: Duration = Duration::from_secs(20);
 /// The replica is reported as lagging after this long, or after four intervals if that is longer.
 const LAG_LIMIT: Duration = Duration::from_mins(5);
 
-pub(super) struct Replicator {
-    pub(super) route: Arc<Route>,
+pub(crate) struct Replicator {
+    pub(crate) route: Arc<Route>,
     interval: Duration,
     /// The lag beyond which the node is degraded.
     lag_limit: Duration,
@@ -73,8 +76,23 @@ struct Session {
 }
 
 impl Replicator {
+    /// Loads the replica's master keys. Sends no request.
+    pub(crate) fn open(
+        settings: &Replica,
+        source: KeyedStore,
+        snapshots: &Snapshots,
+        scratch: Utf8PathBuf,
+    ) -> Result<Arc<Self>, KeysError> {
+        let replica = store::open_secondary(&settings.access)?;
+        let route = Route::new(source, replica, settings.keep.clone(), scratch);
+
+        let backup_interval =
+            if snapshots.delta_interval.is_zero() { snapshots.interval } else { snapshots.delta_interval };
+        Ok(Self::new(route, settings.interval, backup_interval))
+    }
+
     /// `backup_interval` is how long a write normally takes to reach the primary store.
-    pub(super) fn new(route: Arc<Route>, interval: Duration, backup_interval: Duration) -> Arc<Self> {
+    fn new(route: Arc<Route>, interval: Duration, backup_interval: Duration) -> Arc<Self> {
         // Without automatic backups, the replica has no deadline either.
         let lag_limit =
             if backup_interval.is_zero() { Duration::MAX } else { LAG_LIMIT.max(interval * 4) + backup_interval };
@@ -89,17 +107,17 @@ impl Replicator {
         })
     }
 
-    pub(super) fn url(&self) -> String {
+    pub(crate) fn url(&self) -> String {
         self.route.replica.store.describe()
     }
 
-    pub(super) fn start(self: &Arc<Self>, snapshot_interval: Duration, tasks: &TaskTracker) {
+    pub(crate) fn start(self: &Arc<Self>, snapshot_interval: Duration, tasks: &TaskTracker) {
         tasks.spawn(Box::pin(self.clone().run_snapshots(snapshot_interval)));
         tasks.spawn(Box::pin(self.clone().run_deltas()));
     }
 
     /// Starts or ends the copying, and updates the degraded conditions. A copy in progress is completed.
-    pub(super) fn assign(&self, world: &World, degraded: &Degraded) {
+    pub(crate) fn assign(&self, world: &World, degraded: &Degraded) {
         for url in world.live_peer_details().filter_map(|(_, details)| details.store_url) {
             self.route.accept_primary(url);
         }
@@ -127,11 +145,11 @@ impl Replicator {
     }
 
     /// Returns when the replica last had all of etcd's writes, in Unix seconds; `None` unless this node copies.
-    pub(super) fn current_at(&self) -> Option<i64> {
+    pub(crate) fn current_at(&self) -> Option<i64> {
         self.progress().current_at
     }
 
-    pub(super) fn status(&self) -> proto::Replica {
+    pub(crate) fn status(&self) -> proto::Replica {
         let url = self.url();
         let progress = self.progress();
         if progress.copying_since.is_none() {
@@ -144,7 +162,7 @@ impl Replicator {
     }
 
     /// Copies the last backups before a shutdown, and logs whether the replica then has the `local` etcd's revision.
-    pub(super) async fn flush(&self, node: NodeId, local: Option<Revision>) {
+    pub(crate) async fn flush(&self, node: NodeId, local: Option<Revision>) {
         let copied = timeout(FLUSH_TIMEOUT, Box::pin(self.copy_last_backups(node))).await;
         let error = match copied {
             Ok(Ok(revision)) => match local.filter(|local| *local > revision) {

@@ -1,15 +1,15 @@
 //! Runs a scheduled restore drill, and records the result in the backup store.
 
-use super::Executor;
+use super::{Engine, Etcd};
 use crate::code::Code;
 use crate::drill::{ClusterHash, DrillDir, drill};
 use crate::restore::Backup;
-use crate::run::event::Outcome;
 use e2d_backup::delta::Packs;
 use e2d_backup::snapshot::{Drill, DrillResult, record_drill};
 use e2d_backup::{catalogue, restorable};
 use e2d_core::base::id::{Nonce, SnapshotId};
 use e2d_core::observe::World;
+use e2d_etcd::programs::Alternatives;
 use e2d_support::error::chain;
 use std::error::Error;
 use std::time::Duration;
@@ -17,16 +17,24 @@ use std::time::Duration;
 /// The overall timeout. A trickling download would otherwise never end.
 const TIMEOUT: Duration = Duration::from_hours(6);
 
-impl Executor {
-    /// Runs a drill until it finishes or the node stops. The restored data is always deleted.
-    pub(super) async fn drill(&self, snapshot: SnapshotId, world: &World) -> Outcome {
-        tokio::select! {
-            done = tokio::time::timeout(TIMEOUT, self.try_drill(snapshot, world)) => match done {
-                Ok(Ok(outcome)) => outcome,
-                Ok(Err(error)) => Outcome::Failed(chain(&*error)),
-                Err(_) => Outcome::Failed(format!("timed out after {} hours", TIMEOUT.as_secs() / 3600)),
-            },
-            () = self.cancel.cancelled() => Outcome::Failed("this node is stopping".to_owned()),
+/// The result of a drill that ran to its end.
+pub(crate) struct Drilled {
+    pub(crate) message: String,
+    pub(crate) passed: bool,
+}
+
+impl Engine {
+    /// Runs a drill with the selected `binaries`. The restored data is always deleted, even if the future is dropped.
+    pub(crate) async fn drill(
+        &self,
+        cluster: &impl Etcd,
+        binaries: &Alternatives,
+        snapshot: SnapshotId,
+        world: &World,
+    ) -> Result<Drilled, String> {
+        match tokio::time::timeout(TIMEOUT, Box::pin(self.try_drill(cluster, binaries, snapshot, world))).await {
+            Ok(drilled) => drilled.map_err(|error| chain(&*error)),
+            Err(_) => Err(format!("timed out after {} hours", TIMEOUT.as_secs() / 3600)),
         }
     }
 
@@ -35,12 +43,18 @@ impl Executor {
     ///
     /// A backup that fails the test is `Ok`, with `passed: false`. `Err` means that the drill could not be run or
     /// recorded.
-    async fn try_drill(&self, id: SnapshotId, world: &World) -> Result<Outcome, Box<dyn Error + Send + Sync>> {
-        let store = self.context.store.as_ref().ok_or("no backup store is configured")?;
+    async fn try_drill(
+        &self,
+        cluster: &impl Etcd,
+        binaries: &Alternatives,
+        id: SnapshotId,
+        world: &World,
+    ) -> Result<Drilled, Box<dyn Error + Send + Sync>> {
+        let store = &self.store;
         let node = world.node().ok_or("this node has no ID yet")?;
-        let etcd = self.context.binaries.etcd().await?;
-        let binaries = self.context.binaries.restore().await?;
-        let keys = &self.context.backup_keys;
+        let etcd = binaries.etcd().await?;
+        let binaries = binaries.restore().await?;
+        let keys = &self.keys;
 
         let contents = catalogue::read(store, keys).await?;
         let listed = contents.find(id).ok_or("the snapshot is no longer in the backup store")?;
@@ -56,8 +70,8 @@ impl Executor {
             revision = gap.written;
         }
 
-        let cluster_hash = ClusterHash::fetch(&self.client().await?, revision).await?;
-        let dir = DrillDir::new(&self.context.state_dir)?;
+        let cluster_hash = ClusterHash::fetch(&cluster.client().await?, revision).await?;
+        let dir = DrillDir::new(&self.state_dir)?;
 
         // Packs are bundled copies of deltas. Ignoring them proves that each delta's own object is intact.
         let backup =
@@ -86,6 +100,6 @@ impl Executor {
 
         let drill = Drill { ended_at: jiff::Timestamp::now(), by: node, revision, result };
         record_drill(&**store, snapshot, &drill, Nonce(rand::random())).await?;
-        Ok(Outcome::Drilled { message, passed: drill.failure_reason().is_none() })
+        Ok(Drilled { message, passed: drill.failure_reason().is_none() })
     }
 }

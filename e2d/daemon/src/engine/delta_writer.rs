@@ -8,15 +8,14 @@
 //! Limitation: etcd before 3.4.34 and 3.5.16 can omit a delete from a watch that starts at the compacted revision, so a
 //! writer exactly one revision behind a compaction could miss it. This was observed with plain etcd, never in a delta.
 
-use super::apply::Executor;
-use super::context::Context;
-use super::event::{DeltaProgress, Event};
+use super::progress::DeltaProgress;
+use super::{Engine, Etcd};
 use crate::code::Code;
 use e2d_backup::database::{Lease, Position, Record};
 use e2d_backup::delta::{self, Delta, EncodedDelta, RevisionDigest, Stream, WriteError, Writer};
 use e2d_backup::replica::Route;
 use e2d_backup::restorable::Auditor;
-use e2d_backup::store::{Disposition, Store};
+use e2d_backup::store::Disposition;
 use e2d_core::base::id::{Digest, Nonce, Revision};
 use e2d_core::plan::deltas::DeltaStream;
 use e2d_etcd::client::{Change, Changes, Client, Kind};
@@ -65,19 +64,17 @@ impl<E: Error> From<E> for SessionEnd {
     }
 }
 
-/// Supervises the delta writer until the reconciler exits.
+/// Supervises the delta writer until the driver exits.
 ///
 /// `wanted` names the cluster and the revision to back up from, or is `None` while this node should write no deltas.
 /// Each session watches etcd and uploads its changes. A failed session is reported and retried. If the stored chain of
 /// deltas cannot be continued, the next session starts a new chain at etcd's current revision.
-pub(super) async fn run(
-    context: Arc<Context>,
-    executor: Arc<Executor>,
-    events: mpsc::Sender<Event>,
+pub(crate) async fn run(
+    engine: Arc<Engine>,
+    etcd: Arc<impl Etcd>,
+    events: mpsc::Sender<impl From<DeltaProgress>>,
     mut wanted: RecordingReceiver,
 ) {
-    let Some(store) = context.store.clone() else { return };
-
     // Where the new chain starts, after a chain broke.
     let mut new_chain: Option<DeltaStream> = None;
     let mut unreadable_since: Option<Instant> = None;
@@ -102,8 +99,8 @@ pub(super) async fn run(
 
         let end = {
             // Stopping etcd waits for this permit, because an open watch would delay its shutdown.
-            let _permit = executor.watch_permit.acquire().await;
-            match Session::begin(&context, &executor, &store, recording, is_new_chain).await {
+            let _permit = etcd.watch_permit().await;
+            match Session::begin(&engine, &*etcd, recording, is_new_chain).await {
                 Ok(mut session) => {
                     failing_since = None;
                     session.run(&events, &mut wanted).await
@@ -124,7 +121,7 @@ pub(super) async fn run(
         let progress = match end {
             SessionEnd::Cancelled => continue,
             SessionEnd::Unreadable(after, why) if may_be_transient => DeltaProgress::Stalled(after, why),
-            SessionEnd::Broken(after, why) | SessionEnd::Unreadable(after, why) => match executor.applied().await {
+            SessionEnd::Broken(after, why) | SessionEnd::Unreadable(after, why) => match etcd.applied().await {
                 Ok(current_revision) => {
                     tracing::warn!(
                         %after,
@@ -133,7 +130,7 @@ pub(super) async fn run(
                         "delta chain is broken; a new snapshot is required"
                     );
                     new_chain = Some(DeltaStream { from: current_revision, ..recording });
-                    DeltaProgress::Restarted(current_revision)
+                    DeltaProgress::Restarted(current_revision, why)
                 }
                 Err(error) => DeltaProgress::Stalled(after, chain(&error)),
             },
@@ -142,7 +139,7 @@ pub(super) async fn run(
                 DeltaProgress::Stalled(recording.from, error)
             }
         };
-        if events.send(Event::DeltaProgress(progress)).await.is_err() {
+        if events.send(progress.into()).await.is_err() {
             return;
         }
 
@@ -158,7 +155,7 @@ struct Session {
     client: Client,
     changes: Changes,
     writer: Writer,
-    auditor: Option<Arc<Auditor>>,
+    auditor: Arc<Auditor>,
     replica: Option<Arc<Route>>,
     recording: DeltaStream,
     /// The stored digest of the revision at which this session resumes.
@@ -199,13 +196,12 @@ impl Session {
     /// `is_new_chain` means that the caller has given up on the stored deltas. Otherwise, deltas that cannot be
     /// decrypted fail with [`SessionEnd::Unreadable`].
     async fn begin(
-        context: &Context,
-        executor: &Executor,
-        store: &Arc<dyn Store>,
+        engine: &Engine,
+        etcd: &impl Etcd,
         recording: DeltaStream,
         is_new_chain: bool,
     ) -> Result<Self, SessionEnd> {
-        let keys = &context.backup_keys;
+        let Engine { store, keys, snapshots, .. } = engine;
         let membership = recording.place;
         let stream = Stream { epoch: membership.epoch, cluster: membership.cluster };
 
@@ -219,21 +215,18 @@ impl Session {
             other => other?,
         };
 
-        let client = executor.client().await?;
+        let client = etcd.client().await?;
         let changes = client.follow(end.revision).await?;
         let writer = Writer::new(store.clone(), keys, stream, Nonce(rand::random())).await?;
-        if let Some(auditor) = &context.auditor {
-            // Audits then detect if the store loses the key that encrypts this session's deltas.
-            auditor.watch_writer(&writer);
-        }
+        // Audits then detect if the store loses the key that encrypts this session's deltas.
+        engine.auditor.watch_writer(&writer);
 
         // The watch first replays the last stored revision. `joint` collects that revision's digest from etcd, and
         // `end.joint` is its digest in the last delta. They match if etcd's history continues the stored deltas.
         let joint = RevisionDigest::at(end.revision);
-        let snapshots = &context.config.snapshots;
         Ok(Self {
-            auditor: context.auditor.clone(),
-            replica: context.replica.as_ref().map(|replica| replica.route.clone()),
+            auditor: engine.auditor.clone(),
+            replica: engine.replica.as_ref().map(|replica| replica.route.clone()),
             client,
             changes,
             writer,
@@ -250,10 +243,14 @@ impl Session {
     }
 
     /// Batches etcd's changes, and uploads the batch when it is full or its oldest change has waited for `interval`.
-    /// Reports the backed-up revision to the reconciler.
+    /// Reports the backed-up revision to the driver.
     ///
     /// Returns when the plan cancels the session through `wanted`, the watch fails, or the chain of deltas breaks.
-    async fn run(&mut self, events: &mpsc::Sender<Event>, wanted: &mut RecordingReceiver) -> SessionEnd {
+    async fn run(
+        &mut self,
+        events: &mpsc::Sender<impl From<DeltaProgress>>,
+        wanted: &mut RecordingReceiver,
+    ) -> SessionEnd {
         loop {
             let upload_at = self.batch.since.map(|since| since + self.interval);
             let upload_timer = async {
@@ -295,7 +292,7 @@ impl Session {
 
             // The batch is empty here, so the revision that it follows is the last one in the store.
             let progress = DeltaProgress::Through(self.batch.follows);
-            if events.send(Event::DeltaProgress(progress)).await.is_err() {
+            if events.send(progress.into()).await.is_err() {
                 return SessionEnd::Cancelled;
             }
         }
@@ -350,7 +347,11 @@ impl Session {
     }
 
     /// Uploads the batch, retrying until it succeeds or until [`FLUSH_TIMEOUT`] after the writer is stopped.
-    async fn upload(&mut self, events: &mpsc::Sender<Event>, wanted: &mut RecordingReceiver) -> Result<(), SessionEnd> {
+    async fn upload(
+        &mut self,
+        events: &mpsc::Sender<impl From<DeltaProgress>>,
+        wanted: &mut RecordingReceiver,
+    ) -> Result<(), SessionEnd> {
         let recording = self.recording;
         let cost = self.batch.bytes + self.batch.records.len() * CHANGE_COST_BYTES;
         let deadline = async {
@@ -362,11 +363,11 @@ impl Session {
             while let Err(end) = self.upload_once().await {
                 let SessionEnd::Failed(error) = end else { return Err(end) };
                 tracing::debug!(error, "failed to upload delta; retrying");
-                let _ = events.send(Event::DeltaProgress(DeltaProgress::Stalled(self.batch.follows, error))).await;
+                let _ = events.send(DeltaProgress::Stalled(self.batch.follows, error).into()).await;
                 tokio::time::sleep(delay).await;
                 delay = (delay * 2).min(RETRY_DELAY);
             }
-            let _ = events.send(Event::DeltaProgress(DeltaProgress::Uploaded(cost as u64))).await;
+            let _ = events.send(DeltaProgress::Uploaded(cost as u64).into()).await;
             Ok(())
         };
         tokio::select! {
@@ -384,8 +385,7 @@ impl Session {
         }
 
         // If the store has lost this session's encryption key, further deltas could never be decrypted.
-        let is_key_lost = self.auditor.as_ref().is_some_and(|auditor| auditor.has_lost_key_of(&self.writer));
-        if is_key_lost {
+        if self.auditor.has_lost_key_of(&self.writer) {
             return Err(SessionEnd::Broken(
                 self.batch.follows,
                 "the deltas' data key is lost or unreadable".to_owned(),
@@ -397,9 +397,7 @@ impl Session {
         }
         if let Some(encoded) = &self.encoded {
             self.writer.put(encoded).await.map_err(|error| self.classify(&error))?;
-            if let Some(auditor) = &self.auditor {
-                auditor.on_uploaded(encoded);
-            }
+            self.auditor.on_uploaded(encoded);
             if let Some(replica) = &self.replica {
                 // The copy to the replica then needs no download.
                 self.writer.cache(encoded, &replica.recent);

@@ -2,8 +2,8 @@
 //!
 //! A paused cluster writes nothing, so an expiry rule would delete all of it, and new nodes would bootstrap an empty one.
 
+use super::Engine;
 use crate::code::Code;
-use crate::run::context::Context;
 use e2d_backup::lineage;
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,43 +12,42 @@ const CHECK_INTERVAL: Duration = Duration::from_hours(1);
 const RECHECK_INTERVAL: Duration = Duration::from_mins(1);
 const CHECK_TIMEOUT: Duration = Duration::from_secs(30);
 
-pub(in crate::run) async fn watch(context: Arc<Context>) {
-    let Some(store) = &context.store else { return };
+pub(crate) async fn watch(engine: Arc<Engine>) {
     loop {
         // An unreachable store is reported as such, not as unreadable rules.
         let mut retry = Duration::from_secs(1);
-        while lineage::read(&**store).await.is_err() {
+        while lineage::read(&*engine.store).await.is_err() {
             tokio::time::sleep(retry).await;
             retry = RECHECK_INTERVAL.min(retry * 2);
         }
-        tokio::time::sleep(if check(&context).await { CHECK_INTERVAL } else { RECHECK_INTERVAL }).await;
+        tokio::time::sleep(if check(&engine).await { CHECK_INTERVAL } else { RECHECK_INTERVAL }).await;
     }
 }
 
 /// Returns the reason to refuse a pause, if a lifecycle rule could delete the backups.
-pub(in crate::run) async fn veto_pause(context: &Context) -> Option<String> {
-    check(context).await;
-    let dangers = context.degraded.messages(Code::LifecycleRuleDangerous);
+pub(crate) async fn veto_pause(engine: &Engine) -> Option<String> {
+    check(engine).await;
+    let dangers = engine.degraded.messages(Code::LifecycleRuleDangerous);
     (!dangers.is_empty()).then(|| {
         format!("the paused cluster could lose its backups: {}; to pause anyway, add --force", dangers.join("; "))
     })
 }
 
 /// Updates the degraded conditions, and returns whether the rules are known to be safe.
-pub(in crate::run) async fn check(context: &Context) -> bool {
-    let Some(store) = &context.store else { return true };
-    let report = tokio::time::timeout(CHECK_TIMEOUT, store.lifecycle_rules(context.config.snapshots.lifecycle)).await;
+pub(crate) async fn check(engine: &Engine) -> bool {
+    let store = &engine.store;
+    let report = tokio::time::timeout(CHECK_TIMEOUT, store.lifecycle_rules(engine.snapshots.lifecycle)).await;
     let Ok(report) = report else {
         let message = format!("reading the lifecycle rules of {} timed out", store.describe());
-        context.degraded.set(Code::LifecycleRulesUnreadable, [message]);
+        engine.degraded.set(Code::LifecycleRulesUnreadable, [message]);
         return false;
     };
     let is_safe = report.unreadable.is_none() && report.dangers.is_empty();
     // A dangerous rule stays reported until a successful read no longer finds it.
     if report.unreadable.is_none() || !report.dangers.is_empty() {
-        context.degraded.set(Code::LifecycleRuleDangerous, report.dangers);
+        engine.degraded.set(Code::LifecycleRuleDangerous, report.dangers);
     }
-    context.degraded.set(Code::LifecycleRulesUnreadable, report.unreadable);
+    engine.degraded.set(Code::LifecycleRulesUnreadable, report.unreadable);
     if let Some(error) = report.unwritable.filter(|_| is_safe) {
         tracing::info!(error, "e2d's cleanup rules are not installed in the bucket");
     }

@@ -1,11 +1,10 @@
 //! Audits the backup store while this node writes the backups, as [`e2d_core::protocol::audit`] decides.
 
-use super::context::Context;
-use super::event::Event;
-use crate::config::store::StoreUrl;
+use super::Engine;
 use e2d_backup::catalogue::Reader;
 use e2d_backup::delta::Stream;
 use e2d_backup::restorable::{Audit, Auditor, Depth};
+use e2d_core::base::time::Moment;
 use e2d_core::protocol::audit::Duty;
 use e2d_core::state::local_state::Membership;
 use e2d_support::error::chain;
@@ -25,22 +24,33 @@ const TIMEOUT: Duration = Duration::from_mins(1);
 /// How many of the newest snapshots are searched for the one that a restore would use.
 const RECENT_SNAPSHOTS: usize = 32;
 
-/// Runs audits until the reconciler exits.
-pub(super) async fn run(context: Arc<Context>, events: mpsc::Sender<Event>, mut duties: watch::Receiver<Option<Duty>>) {
-    let Some(mut store) = AuditedStore::open(&context) else { return };
-    let is_metered = matches!(context.config.site.store, StoreUrl::Bucket(_));
+/// An audit that started at `at`.
+#[derive(Debug)]
+pub(crate) struct Audited {
+    pub(super) duty: Box<Duty>,
+    pub(super) at: Moment,
+    pub(super) result: Result<Audit, String>,
+}
+
+/// Runs audits until the driver exits.
+pub(crate) async fn run(
+    engine: Arc<Engine>,
+    events: mpsc::Sender<impl From<Audited>>,
+    mut duties: watch::Receiver<Option<Duty>>,
+) {
+    let mut store = AuditedStore::open(&engine);
 
     while let Some(duty) = duties.wait_for(Option::is_some).await.ok().and_then(|duty| *duty) {
-        let at = context.now();
+        let at = engine.now();
         let started = Instant::now();
         let result = store.audit(&duty.membership, Depth::Full, TIMEOUT).await;
 
         let interval = match result {
             Err(_) => MIN_INTERVAL,
-            Ok(_) if is_metered => MAX_INTERVAL,
+            Ok(_) if engine.is_billed_per_request() => MAX_INTERVAL,
             Ok(_) => (started.elapsed() * IDLE_FACTOR).clamp(MIN_INTERVAL, MAX_INTERVAL),
         };
-        if events.send(Event::Audited { duty: Box::new(duty), at, result }).await.is_err() {
+        if events.send(Audited { duty: Box::new(duty), at, result }.into()).await.is_err() {
             return;
         }
 
@@ -50,19 +60,19 @@ pub(super) async fn run(context: Arc<Context>, events: mpsc::Sender<Event>, mut 
 }
 
 /// The primary store, with a cache of its newest snapshots.
-pub(super) struct AuditedStore {
+pub(crate) struct AuditedStore {
     snapshots: Reader,
     auditor: Arc<Auditor>,
 }
 
 impl AuditedStore {
-    pub(super) fn open(context: &Context) -> Option<Self> {
-        let snapshots = Reader::new(context.store.clone()?, context.backup_keys.clone(), RECENT_SNAPSHOTS);
-        Some(Self { snapshots, auditor: context.auditor.clone()? })
+    pub(crate) fn open(engine: &Engine) -> Self {
+        let snapshots = Reader::new(engine.store.clone(), engine.keys.clone(), RECENT_SNAPSHOTS);
+        Self { snapshots, auditor: engine.auditor.clone() }
     }
 
     /// Finds what a restore of a member's epoch would get.
-    pub(super) async fn audit(
+    pub(crate) async fn audit(
         &mut self,
         membership: &Membership,
         depth: Depth,

@@ -6,17 +6,17 @@
 use std::time::Duration;
 
 /// The polling interval of a stable cluster, which bounds how soon a fenced node learns of a newer epoch.
-pub(in crate::run) const SETTLED_POLL_INTERVAL: Duration = Duration::from_secs(30);
+pub(crate) const SETTLED_POLL_INTERVAL: Duration = Duration::from_secs(30);
 const SETTLED_LISTING_TTL: Duration = Duration::from_mins(10);
 const WAITING_LISTING_TTL: Duration = Duration::from_mins(2);
 
 /// Returns the interval between polls, given the one that the plan wants and the time since the last change.
-pub(in crate::run) fn poll_interval(wanted: Duration, quiet: Duration) -> Duration {
+pub(crate) fn poll_interval(wanted: Duration, quiet: Duration) -> Duration {
     wanted.max(SETTLED_POLL_INTERVAL.min(quiet / 8))
 }
 
 /// Returns how long a listing may be reused.
-pub(in crate::run) fn listing_ttl(wanted: Duration, quiet: Duration) -> Duration {
+pub(crate) fn listing_ttl(wanted: Duration, quiet: Duration) -> Duration {
     if wanted >= SETTLED_POLL_INTERVAL { SETTLED_LISTING_TTL } else { WAITING_LISTING_TTL.min(quiet / 3) }
 }
 

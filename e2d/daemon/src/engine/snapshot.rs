@@ -1,8 +1,7 @@
 //! Takes snapshots, uploads them, and verifies them by reading them back.
 
-use super::Executor;
+use super::{Engine, Etcd};
 use crate::admin::request::SnapshotReceipt;
-use crate::run::event::Outcome;
 use e2d_backup::catalogue::{self, DamagedSnapshot, ListedSnapshot};
 use e2d_backup::keys::Keys;
 use e2d_backup::snapshot::{self, Compression, Manifest, SnapshotForm, SnapshotMetadata, SnapshotName, StoredSnapshot};
@@ -26,37 +25,19 @@ const PUMP_ERROR_GRACE: Duration = Duration::from_secs(1);
 /// The timeout for each chunk of etcd's snapshot stream.
 const CHUNK_TIMEOUT: Duration = Duration::from_secs(30);
 
-impl Executor {
-    /// Takes a snapshot, which counts only once it is verified (S15).
-    ///
-    /// An unverified snapshot from an earlier attempt or leader is verified first. If that is impossible, usually for
-    /// lack of disk space, a new one would fail too, so uploads are limited to one per interval. The same limit applies
-    /// after two damaged snapshots in a row, since the database itself may be damaged.
-    pub(super) async fn snapshot(&self, world: &World) -> Outcome {
-        let _snapshot_lock = self.snapshot_lock.lock().await;
-        // An open snapshot stream would delay etcd's shutdown, which takes its own snapshot if one is needed.
-        let taken = tokio::select! {
-            taken = Box::pin(self.try_snapshot(world)) => taken,
-            () = self.cancel.cancelled() => Err("this node is stopping".to_owned()),
-        };
-        match taken {
-            Ok(receipt) => Outcome::SnapshotTaken(Box::new(receipt)),
-            Err(error) => Outcome::Failed(error),
-        }
-    }
-
-    /// Returns the receipt of a verified snapshot of the running etcd. Uploads a new one and reads it back, unless an
-    /// earlier attempt left one that is intact and current.
+impl Engine {
+    /// Returns the receipt of a verified snapshot of the running etcd (S15). Uploads a new one and reads it back,
+    /// unless an earlier attempt left one that is intact and current.
     ///
     /// Fails without uploading while a new snapshot would probably fail as the last ones did. Uploads are then limited
     /// to one per snapshot interval.
-    async fn try_snapshot(&self, world: &World) -> Result<SnapshotReceipt, String> {
-        let store = self.context.store.as_ref().ok_or("no backup store is configured")?;
+    pub(crate) async fn snapshot(&self, etcd: &impl Etcd, world: &World) -> Result<SnapshotReceipt, String> {
+        let store = &self.store;
         let (membership, node) = world.state.place.zip(world.node()).ok_or("this node is not a cluster member")?;
-        let client = self.client().await.map_err(|error| chain(&error))?;
+        let client = etcd.client().await.map_err(|error| chain(&error))?;
 
         // An earlier attempt may have left an unverified snapshot. If it is intact and current, no new one is needed.
-        let (unverified, damaged) = find_unverified(&**store, &self.context.backup_keys, &membership).await?;
+        let (unverified, damaged) = find_unverified(&**store, &self.keys, &membership).await?;
         let previous = match unverified {
             Some(snapshot) => Some((snapshot.manifest.created_at, self.verify(&**store, &snapshot, node).await)),
             None => None,
@@ -99,27 +80,20 @@ impl Executor {
             sealed: false,
             created_at: jiff::Timestamp::now(),
         };
-        let keys = &self.context.backup_keys;
+        let keys = &self.keys;
         let snapshot = write(&**store, keys, &client, &metadata).await?;
 
-        let scratch = &self.context.state_dir;
+        let scratch = &self.state_dir;
         let nonce = Nonce(rand::random());
         let check = snapshot::check_written(&**store, keys, &snapshot, scratch, node, nonce, jiff::Timestamp::now());
         await_check(&**store, &snapshot, Box::pin(check)).await.map_err(|error| error.to_string())
     }
 
     /// Verifies a stored snapshot that a restore would otherwise skip. Damage is recorded in the store.
-    pub(super) async fn verify_stored(&self, snapshot: SnapshotId, world: &World) -> Outcome {
-        match self.try_verify_stored(snapshot, world).await {
-            Ok(()) => Outcome::Done,
-            Err(error) => Outcome::Failed(error),
-        }
-    }
-
-    async fn try_verify_stored(&self, snapshot: SnapshotId, world: &World) -> Result<(), String> {
-        let store = self.context.store.as_ref().ok_or("no backup store is configured")?;
+    pub(crate) async fn verify_stored(&self, snapshot: SnapshotId, world: &World) -> Result<(), String> {
+        let store = &self.store;
         let node = world.node().ok_or("this node has no ID yet")?;
-        let contents = catalogue::read(store, &self.context.backup_keys).await.map_err(|error| chain(&error))?;
+        let contents = catalogue::read(store, &self.keys).await.map_err(|error| chain(&error))?;
         let listed =
             contents.find(snapshot).ok_or_else(|| format!("snapshot {snapshot} is not in the backup store"))?;
         match self.verify(&**store, &listed.archive, node).await {
@@ -133,22 +107,14 @@ impl Executor {
     }
 
     /// Reads a snapshot back, and stores the verification result.
-    pub(super) async fn verify(
+    pub(crate) async fn verify(
         &self,
         store: &dyn Store,
         snapshot: &StoredSnapshot,
         node: NodeId,
     ) -> Result<SnapshotReceipt, VerifyError> {
         let nonce = Nonce(rand::random());
-        let check = snapshot::check(
-            store,
-            &self.context.backup_keys,
-            snapshot,
-            &self.context.state_dir,
-            node,
-            nonce,
-            jiff::Timestamp::now(),
-        );
+        let check = snapshot::check(store, &self.keys, snapshot, &self.state_dir, node, nonce, jiff::Timestamp::now());
         await_check(store, snapshot, Box::pin(check)).await
     }
 }
@@ -171,7 +137,7 @@ async fn await_check(
 
 /// Why a snapshot is not verified.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum VerifyError {
+pub(crate) enum VerifyError {
     /// Verification found damage, and recorded it in the store.
     #[error("{name} is damaged: {reason}")]
     Damaged { name: SnapshotName, reason: String },
@@ -232,7 +198,7 @@ fn has_elapsed(then: jiff::Timestamp, interval: Duration) -> bool {
 }
 
 /// Streams a snapshot from etcd to the backup store.
-pub(super) async fn write(
+pub(crate) async fn write(
     store: &dyn Store,
     keys: &Keys,
     client: &Client,
@@ -334,7 +300,7 @@ mod tests {
     fn two_damaged_snapshots_delay_the_next_by_an_interval() {
         let hour = Duration::from_hours(1);
         let damaged = |minutes: i64| {
-            let manifest = include_bytes!("../../../../backup/tests/data/golden/manifest-v1.json");
+            let manifest = include_bytes!("../../../backup/tests/data/golden/manifest-v1.json");
             let mut snapshot = Manifest::decode(manifest).unwrap();
             snapshot.manifest.created_at = jiff::Timestamp::now() - jiff::SignedDuration::from_mins(minutes);
             DamagedSnapshot { name: snapshot.name(), archive: Some(Box::new(snapshot)), reason: "spoilt".to_owned() }

@@ -3,28 +3,23 @@
 //! Limitation: a poll is timestamped on completion, because etcd's member list must be read after it. Its contents can
 //! be older by the duration of the poll. Later writes are still conditional on the lineage object's version.
 
-use super::pace;
+use super::{Engine, pace};
 use crate::code::Code;
-use crate::config::store::StoreUrl;
-use crate::disk::DATABASE;
+use crate::config::RestoreFrom;
 use crate::metrics::RecordedDrill;
 use crate::restore_from::origin;
-use crate::run::context::Context;
-use crate::run::convert::{damaged, unreadable};
-use crate::run::event::{Event, OwnerKey, StorePoll};
 use crate::status::backups::{drill_age, last_drill, restorable};
-use crate::store::{classify_error, snapshots};
+use crate::store::{classify_error, damaged, snapshots, unreadable};
 use e2d_backup::catalogue::{Contents, Reader};
 use e2d_backup::delta::Stream;
 use e2d_backup::replica::Route;
 use e2d_backup::store::{Store, StoreError};
 use e2d_backup::{auth, lineage, replica};
 use e2d_core::base::code::Code as CoreCode;
-use e2d_core::base::id::{Digest, Revision};
+use e2d_core::base::id::Revision;
 use e2d_core::observe::{DrillInfo, OtherBackups, SnapshotInfo, StorePollError, StoreView, Version};
 use e2d_core::state::auth::{AuthRecord, AuthView};
 use e2d_core::state::lineage::Lineage;
-use e2d_gossip::{KeyMatch, Keyring};
 use e2d_support::error::chain;
 use jiff::Timestamp;
 use std::sync::Arc;
@@ -40,34 +35,71 @@ const REPLICA_TIMEOUT: Duration = Duration::from_secs(5);
 /// The listing limit: seven months of hourly snapshots, or a few megabytes of manifests.
 const MAX_SNAPSHOTS: usize = 5000;
 /// Identifies the error for a replica that is configured as the primary store.
-pub(in crate::run) const IS_REPLICA: &str = "is a backup replica";
+pub(crate) const IS_REPLICA: &str = "is a backup replica";
 
-/// Polls the backup store, if there is one, and sends each result to the reconciler, until that exits.
+/// A finished poll.
+#[derive(Debug)]
+pub(crate) struct Polled {
+    /// The sequence number of the latest poll request when this poll started.
+    pub(crate) request_seq: u64,
+    pub(crate) poll: Box<Result<StorePoll, StorePollError>>,
+}
+
+/// The result of polling the backup store.
+#[derive(Debug)]
+pub(crate) struct StorePoll {
+    /// The input for the core.
+    pub(crate) view: StoreView,
+    /// When the newest verified snapshot was taken, by its writer's clock. For display only.
+    pub(crate) verified_at: Option<Timestamp>,
+    /// The time span of the backups. For display only.
+    pub(crate) restorable: Option<crate::proto::Restorable>,
+    /// The last restore drill of this lineage.
+    pub(crate) drilled: Option<RecordedDrill>,
+    /// The number of snapshots beyond the listing limit.
+    pub(crate) omitted_snapshots: u32,
+    /// The lineage object's owner mark; empty without that object.
+    pub(crate) owner: String,
+    /// The highest revision that the stored epoch is known to have backed up.
+    pub(crate) last_written: Revision,
+    /// The version of a truncated lineage object, which `view` lacks.
+    pub(crate) truncated_lineage: Option<Version>,
+    /// Whether the replica has backups. It is read only while the store is empty.
+    pub(crate) replica_in_use: Option<Result<bool, String>>,
+}
+
+/// What a node that may restore or bootstrap a cluster also needs from the polls.
+#[derive(Default)]
+pub(crate) struct RestoreChecks {
+    pub(crate) restore_from: Option<RestoreFrom>,
+    /// Whether the first listing is compared with the replica.
+    pub(crate) compares_replica: bool,
+}
+
+/// Polls the backup store, and sends each result to the driver, until that exits.
 ///
 /// `pace` has the wanted interval and the sequence number of the latest poll request. A change to either triggers a
-/// full poll at once. Each result carries the sequence number, so that the reconciler can discard stale ones.
-pub(in crate::run) async fn run(
-    context: Arc<Context>,
-    events: mpsc::Sender<Event>,
+/// full poll at once. Each result carries the sequence number, so that the driver can discard stale ones.
+pub(crate) async fn run(
+    engine: Arc<Engine>,
+    checks: RestoreChecks,
+    events: mpsc::Sender<impl From<Polled>>,
     mut pace: watch::Receiver<(Duration, u64)>,
 ) {
-    let Some(store) = context.store.clone() else { return };
-
-    let reader = Reader::new(store, context.backup_keys.clone(), MAX_SNAPSHOTS);
-    let restore_source = context.config.cluster.restore_from.as_ref();
+    let reader = Reader::new(engine.store.clone(), engine.keys.clone(), MAX_SNAPSHOTS);
+    let restore_source = checks.restore_from.as_ref();
     let poller = Arc::new(Mutex::new(Poller {
         reader,
         warnings: Warnings::default(),
         listing: None,
-        has_credentials: context.config.site.etcd_auth.is_configured(),
+        has_credentials: engine.site.etcd_auth.is_configured(),
         has_restore_source: restore_source.is_some(),
         unreported_restore_source: restore_source.and_then(origin::url),
-        replica: context.replica.as_ref().map(|replica| replica.route.clone()),
-        compares_replica: !context.data_dir.join(DATABASE).exists(),
+        replica: engine.replica.as_ref().map(|replica| replica.route.clone()),
+        compares_replica: checks.compares_replica,
         replica_ahead: None,
     }));
 
-    let is_billed_per_request = matches!(context.config.site.store, StoreUrl::Bucket(_));
     let mut previous_pace = None;
     let mut changed_at = Instant::now();
     loop {
@@ -80,15 +112,14 @@ pub(in crate::run) async fn run(
         let mut listing_ttl = Duration::ZERO;
         if has_pace_changed {
             changed_at = Instant::now();
-        } else if is_billed_per_request {
+        } else if engine.is_billed_per_request() {
             listing_ttl = pace::listing_ttl(interval, changed_at.elapsed());
             interval = pace::poll_interval(interval, changed_at.elapsed());
         }
 
         let poller = poller.clone();
-        let keyring = context.keyring();
-        let task = tokio::spawn(async move { poll_once(&mut *poller.lock().await, &keyring, listing_ttl).await });
-        let is_delivered = report_poll(task, &events, |poll| Event::Store { request_seq, poll: Box::new(poll) }).await;
+        let task = tokio::spawn(async move { poll_once(&mut *poller.lock().await, listing_ttl).await });
+        let is_delivered = report_poll(task, &events, |poll| Polled { request_seq, poll: Box::new(poll) }.into()).await;
         if !is_delivered {
             return;
         }
@@ -98,13 +129,13 @@ pub(in crate::run) async fn run(
 }
 
 /// Sends the result of a store poll as an event, and an error for each [`STORE_TIMEOUT`] that passes before it. Returns
-/// `false` if the reconciler has exited.
+/// `false` if the driver has exited.
 ///
 /// Waits for the poll however long it takes: if polls overlapped, each one that hangs would occupy a blocking thread.
-pub(in crate::run) async fn report_poll<T>(
+pub(crate) async fn report_poll<T, E>(
     mut task: JoinHandle<Result<T, StorePollError>>,
-    events: &mpsc::Sender<Event>,
-    event: impl Fn(Result<T, StorePollError>) -> Event,
+    events: &mpsc::Sender<E>,
+    event: impl Fn(Result<T, StorePollError>) -> E,
 ) -> bool {
     loop {
         let (poll, is_done) = match tokio::time::timeout(STORE_TIMEOUT, &mut task).await {
@@ -195,13 +226,13 @@ impl Warnings {
 ///
 /// Fails if either read fails, so that an unreachable store never looks empty. Also fails if the lineage object is
 /// malformed, or the store is a replica. The caller decides whether to trust the key that signed the object.
-async fn poll_once(poller: &mut Poller, keyring: &Keyring, ttl: Duration) -> Result<StorePoll, StorePollError> {
+async fn poll_once(poller: &mut Poller, ttl: Duration) -> Result<StorePoll, StorePollError> {
     // Taken first, so that a failed poll leaves nothing to reuse.
     let cached = poller.listing.take();
 
     let object = lineage::read(&**poller.reader.store()).await.map_err(|error| classify_error(&error))?;
     let version = object.as_ref().map(|object| object.version.clone());
-    let mut signed_with = OwnerKey::Newest;
+    let mut owner = String::new();
     let mut truncated_lineage = None;
     let lineage = match object {
         None => None,
@@ -211,9 +242,9 @@ async fn poll_once(poller: &mut Poller, keyring: &Keyring, ttl: Duration) -> Res
             None
         }
         Some(object) => {
-            let (lineage, owner) =
+            let (lineage, mark) =
                 Lineage::decode(&object.bytes).map_err(|error| StorePollError::Malformed(chain(&error)))?;
-            signed_with = owner_key(keyring, &lineage, &owner);
+            owner = mark;
             Some((lineage, Version(object.version.0)))
         }
     };
@@ -281,7 +312,7 @@ async fn poll_once(poller: &mut Poller, keyring: &Keyring, ttl: Duration) -> Res
         restorable,
         drilled,
         omitted_snapshots: omitted,
-        owner_key: signed_with,
+        owner,
         last_written: *last_written,
         truncated_lineage,
         replica_in_use: replica_in_use.clone(),
@@ -358,28 +389,5 @@ async fn is_in_use(replica: &dyn Store) -> Result<bool, String> {
     match tokio::time::timeout(REPLICA_TIMEOUT, replica::has_backups(replica)).await {
         Ok(result) => result.map_err(|error| chain(&error)),
         Err(_) => Err(format!("timed out after {} s", REPLICA_TIMEOUT.as_secs())),
-    }
-}
-
-/// Returns the owner MAC: a MAC of the lineage ID under the gossip key.
-pub(in crate::run) fn owner_mac(keyring: &Keyring, lineage: &Lineage) -> String {
-    Digest(keyring.owner_mac(&lineage.lineage.0.to_be_bytes())).to_string()
-}
-
-/// Returns the error for a lineage object that another cluster owns.
-pub(in crate::run) fn foreign_owner_error(lineage: &Lineage) -> StorePollError {
-    StorePollError::ForeignOwner(format!("lineage {} is signed with a different gossip key", lineage.lineage))
-}
-
-/// Finds the key that produced the owner MAC.
-fn owner_key(keyring: &Keyring, lineage: &Lineage, owner: &str) -> OwnerKey {
-    let Ok(mac) = owner.parse::<Digest>() else { return OwnerKey::Unknown };
-    let id = lineage.lineage.0.to_be_bytes();
-    let fits_keyless = || Keyring::insecure().is_ok_and(|keyless| keyless.verify_owner(&id, &mac.0).is_some());
-    match keyring.verify_owner(&id, &mac.0) {
-        Some(KeyMatch::Newest) => OwnerKey::Newest,
-        Some(KeyMatch::Other) => OwnerKey::Previous,
-        None if fits_keyless() => OwnerKey::Keyless,
-        None => OwnerKey::Unknown,
     }
 }

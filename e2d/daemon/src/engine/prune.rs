@@ -1,26 +1,17 @@
 //! Deletes backups according to the retention policy.
 
-use super::Executor;
-use crate::run::event::Outcome;
+use super::Engine;
 use e2d_backup::lineage;
 use e2d_core::observe::World;
 use e2d_core::state::lineage::Lineage;
-use e2d_support::error::chain;
 use std::error::Error;
 
-impl Executor {
-    pub(super) async fn prune(&self, world: &World) -> Outcome {
-        match self.try_prune(world).await {
-            Ok(()) => Outcome::Done,
-            Err(error) => Outcome::Failed(chain(&*error)),
-        }
-    }
-
-    async fn try_prune(&self, world: &World) -> Result<(), Box<dyn Error + Send + Sync>> {
-        let store = self.context.store.as_ref().ok_or("no backup store is configured")?;
+impl Engine {
+    pub(crate) async fn prune(&self, world: &World) -> Result<(), Box<dyn Error + Send + Sync>> {
+        let store = &self.store;
         let membership = world.state.place.ok_or("this node is not a cluster member")?;
         let mut pruner = self.pruner.lock().await;
-        let contents = pruner.snapshots(store, &self.context.backup_keys).await?;
+        let contents = pruner.snapshots(store, &self.keys).await?;
         // Read the lineage object after the listing: an epoch claimed in the meantime may need backups that appear
         // expired.
         let object = lineage::read(&**store).await?.ok_or("the lineage object is missing")?;
@@ -29,7 +20,7 @@ impl Executor {
             return Err("a new epoch has started".into());
         }
         let now = pruner.retention_time(&contents, &lineage, jiff::Timestamp::now(), world.policy.archive_interval);
-        let found = pruner.prune(store, &contents, &lineage, now, &self.context.config.site.keep).await?;
+        let found = pruner.prune(store, &contents, &lineage, now, &self.site.keep).await?;
         if !found.is_empty() {
             let (archives, segments) = (found.archives.len() + found.remains.len(), found.segments.len());
             tracing::info!(archives, segments, "pruned expired backups");

@@ -1,0 +1,121 @@
+//! Records the engine's progress in the world, for the planner, and in the metrics.
+
+use super::poller::StorePoll;
+use crate::code::Code;
+use crate::metrics::{DeltaCoverage, Stats};
+use e2d_core::base::id::Revision;
+use e2d_core::observe::{Seen, World};
+use e2d_core::plan::deltas::{self, DeltaStream};
+use e2d_core::protocol::audit;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::time::Instant;
+
+/// How long backups must lag before the upload error is reported.
+const LAG_WARNING: Duration = Duration::from_secs(30);
+
+/// The progress of the delta writer.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum DeltaProgress {
+    /// The store has all changes up to this revision.
+    Through(Revision),
+    /// A delta with this replay cost in bytes was uploaded.
+    Uploaded(u64),
+    /// The chain broke for this reason, and a new one starts at this revision.
+    Restarted(Revision, String),
+    /// Uploads after this revision are failing with this error.
+    Stalled(Revision, String),
+}
+
+/// Records a poll of a store that the driver has accepted as its own.
+pub(crate) fn on_poll(world: &mut World, stats: &mut Stats, poll: StorePoll) {
+    stats.verified_at = poll.verified_at;
+    stats.left_out = poll.omitted_snapshots;
+    stats.restorable = poll.restorable;
+    stats.drilled = poll.drilled;
+
+    if let Some((lineage, _)) = &poll.view.lineage {
+        world.observe_last_written(lineage.cluster_id(), poll.last_written);
+    }
+    world.observe_store(Ok(poll.view));
+}
+
+/// Records that this process has taken and verified a snapshot of the current epoch.
+pub(crate) fn on_snapshot(world: &mut World, revision: Revision) {
+    world.archived = Some(Seen { value: revision, at: world.now });
+    world.upkeep.replay_bytes = 0;
+}
+
+/// Records a report from the delta writer in the world, for the planner, and in the metrics.
+///
+/// In the metrics, `changes` has the backed-up revision and when the backups last had every write. `not_recorded`
+/// is the upload error in the node's status, and is empty while uploads work.
+pub(crate) fn on_delta(world: &mut World, stats: &mut Arc<Stats>, progress: DeltaProgress) {
+    match progress {
+        // The stored deltas now reach this revision.
+        DeltaProgress::Through(through) => {
+            world.upkeep.recorded = Some(through);
+            if !stats.not_recorded.is_empty() {
+                Arc::make_mut(stats).not_recorded.clear();
+            }
+
+            // Deltas cannot be restored without a base snapshot.
+            if deltas::are_restorable(world) {
+                set_backed_up_revision(stats, through);
+            }
+        }
+        // Tracks how much a restore would have to replay on top of the last snapshot.
+        DeltaProgress::Uploaded(cost) => world.upkeep.replay_bytes += cost,
+        // The chain of deltas broke. The new one needs a snapshot at or after this revision.
+        DeltaProgress::Restarted(at, _) => world.record_begins = Some(at),
+        DeltaProgress::Stalled(through, why) => {
+            // If no upload has succeeded yet, start measuring the lag now.
+            if stats.changes.is_none() && deltas::are_restorable(world) {
+                set_backed_up_revision(stats, through);
+            }
+
+            // A brief stall is not reported, and a long one is logged once.
+            let is_new_stall = stats.not_recorded.is_empty();
+            match stats.changes {
+                Some(DeltaCoverage { complete_at, .. }) if complete_at.elapsed() < LAG_WARNING => return,
+                Some(DeltaCoverage { through, .. }) if is_new_stall => {
+                    tracing::warn!(
+                        %through,
+                        error = why,
+                        reason = %Code::DeltaUploadFailed,
+                        "delta uploads are failing; recent writes are not backed up"
+                    );
+                }
+                _ => {}
+            }
+            Arc::make_mut(stats).not_recorded = why;
+        }
+    }
+}
+
+fn set_backed_up_revision(stats: &mut Arc<Stats>, through: Revision) {
+    let complete_at = stats.changes.map_or_else(Instant::now, |changes| changes.complete_at);
+    Arc::make_mut(stats).changes = Some(DeltaCoverage { through, complete_at });
+}
+
+/// Tracks when the store last had all of etcd's revisions, while this node writes deltas.
+pub(crate) fn track_lag(world: &World, stats: &mut Arc<Stats>, recording: Option<DeltaStream>) {
+    if recording.is_none() && !stats.not_recorded.is_empty() {
+        Arc::make_mut(stats).not_recorded.clear();
+    }
+    // The writer reports nothing until its watch delivers a change, which an idle cluster may never do.
+    if stats.changes.is_none()
+        && let Some(DeltaStream { from, .. }) = recording
+        && world.status().is_some_and(|status| status.revision <= from)
+        && deltas::are_restorable(world)
+    {
+        set_backed_up_revision(stats, from);
+    }
+    let Some(mut changes) = stats.changes else { return };
+    if recording.is_none() {
+        Arc::make_mut(stats).changes = None;
+    } else if world.status().is_some_and(|status| status.revision <= changes.through) && audit::loss(world).is_none() {
+        changes.complete_at = Instant::now();
+        Arc::make_mut(stats).changes = Some(changes);
+    }
+}
