@@ -22,7 +22,7 @@ pub use epoch_end::{Challenge, EpochEnd, LivenessRecord};
 pub(crate) use epoch_end::{Comparison, LivenessSeen};
 pub(crate) use etcd::parse_node_suffix;
 pub use etcd::{Etcd, ExitCause, Gate, HashAgreement, Member, PortGate, Process, Status};
-pub use extension::BackupLoss;
+pub use extension::{AgentRole, BackupLoss};
 pub use maintenance::{Defragmented, MaintenanceState};
 pub use peer::Peer;
 pub use policy::{LocalNode, Policy};

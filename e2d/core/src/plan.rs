@@ -182,6 +182,17 @@ pub fn plan(world: &World) -> Plan {
     }
 }
 
+/// Plans only snapshots, pruning and drills, for an agent. None of those actions changes etcd.
+#[must_use]
+pub fn plan_backups(world: &World) -> Report {
+    let mut lines = Vec::new();
+    if run_track(world, BACKUP, &mut lines).is_none() {
+        run_track(world, PRUNE, &mut lines);
+    }
+    run_track(world, DRILL, &mut lines);
+    Report { lines }
+}
+
 fn run_track(world: &World, decisions: &[Decision], lines: &mut Vec<Line>) -> Option<Action> {
     for (name, consider) in decisions {
         let verdict = match consider(world) {

@@ -23,6 +23,17 @@ pub(crate) struct Extension {
     pub(crate) diverged_at: Option<Moment>,
     /// When the plan last moved leadership to or from this node.
     pub(crate) leadership_moved_at: Option<Moment>,
+    /// `None` unless this process is an agent.
+    pub(crate) agent: Option<AgentRole>,
+}
+
+/// The role of an agent, which backs up an etcd that it does not run. It does not depend on etcd's leader.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum AgentRole {
+    /// The agent holds the writer's lease, and etcd is proved to continue the epoch's backups.
+    Writer,
+    Standby,
 }
 
 /// Writes that were backed up, but that a restore would no longer get.
@@ -45,6 +56,10 @@ impl World {
 
     pub(crate) fn extension_mut(&mut self) -> &mut Extension {
         &mut self.epoch_end.extension
+    }
+
+    pub fn observe_agent_role(&mut self, role: AgentRole) {
+        self.extension_mut().agent = Some(role);
     }
 
     #[must_use]

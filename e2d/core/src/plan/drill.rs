@@ -86,7 +86,11 @@ fn is_due(world: &World, membership: &Membership, view: &StoreView) -> bool {
 }
 
 /// Returns whether this node runs the drill: it is the serving follower with the lowest node ID, or the only member.
+/// Among agents, it is the writer.
 fn is_drill_runner(world: &World, members: &[Member]) -> bool {
+    if world.extension().agent.is_some() {
+        return backup::is_writer(world);
+    }
     if world.leads() {
         return members.len() == 1;
     }
@@ -98,6 +102,11 @@ fn is_drill_runner(world: &World, members: &[Member]) -> bool {
 
 /// Returns whether a member is not serving. Members without e2d are assumed healthy.
 fn is_down(world: &World, member: &Member) -> bool {
+    // An agent has no gossip to learn that from.
+    if world.extension().agent.is_some() {
+        return false;
+    }
+
     let is_serving = |node: NodeId| {
         world.peer_states().find(|(other, _)| *other == node).is_some_and(|(_, peer_state)| peer_state.serves())
     };

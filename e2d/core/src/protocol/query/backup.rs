@@ -3,7 +3,7 @@
 use crate::base::id::{NodeId, Revision};
 use crate::decision::reason::Reason;
 use crate::decision::safety;
-use crate::observe::{BackupLoss, Seen, SnapshotInfo, StoreView, World};
+use crate::observe::{AgentRole, BackupLoss, Seen, SnapshotInfo, StoreView, World};
 use crate::state::local_state::Membership;
 use crate::state::node_state::StoreState;
 use std::time::Duration;
@@ -142,8 +142,11 @@ pub(crate) fn is_writer(world: &World) -> bool {
 }
 
 /// Returns whether this node is responsible for backups. The leader's node is. If that e2d is down or lacks store
-/// access, so is the serving node with the lowest ID that has access.
+/// access, so is the serving node with the lowest ID that has access. Agents elect their writer instead.
 fn is_responsible(world: &World) -> bool {
+    if let Some(role) = world.extension().agent {
+        return role == AgentRole::Writer;
+    }
     if world.leads() {
         return true;
     }
