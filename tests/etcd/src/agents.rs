@@ -266,12 +266,15 @@ impl PlainCluster {
 
     /// Waits until `key` has this value in the latest backup.
     pub fn wait_for_backup_of(&self, key: &str, value: &str) -> Result<()> {
-        wait_for(WAIT_TIMEOUT, &format!("a backup of {key}={value}"), || {
-            let mut get = self.e2d_command(Network::HUB)?;
-            let stored = run_command(get.args(["keys", "get", key]).args(self.store_flags()))?;
-            ensure!(stored.trim_end() == value, "the backup has {stored:?}");
-            Ok(())
-        })
+        wait_for(WAIT_TIMEOUT, &format!("a backup of {key}={value}"), || self.check_backup_of(key, value))
+    }
+
+    /// Fails unless `key` has this value in the latest backup.
+    pub fn check_backup_of(&self, key: &str, value: &str) -> Result<()> {
+        let mut get = self.e2d_command(Network::HUB)?;
+        let stored = run_command(get.args(["keys", "get", key]).args(self.store_flags()))?;
+        ensure!(stored.trim_end() == value, "the backup has {stored:?}");
+        Ok(())
     }
 
     /// Ends a successful test: stops the agents gracefully, and fails on logged problems that `gate` does not allow.

@@ -108,7 +108,7 @@ impl Cluster {
 }
 
 /// Lists a directory's files recursively. A missing directory counts as empty.
-pub(crate) fn files(dir: &Utf8Path) -> Result<Vec<Utf8PathBuf>> {
+pub fn files(dir: &Utf8Path) -> Result<Vec<Utf8PathBuf>> {
     let mut found = Vec::new();
     let Ok(entries) = fs_err::read_dir(dir) else { return Ok(found) };
     for entry in entries {

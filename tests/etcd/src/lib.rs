@@ -23,6 +23,7 @@ pub use capture::{Capture, Recorder};
 pub use certificates::{CertificateFault, key_file};
 pub use cluster::Cluster;
 pub use disks::{flip_a_byte, truncate};
+pub use inspect::files;
 pub use mounts::Device;
 pub use setup::{ENFORCE_PERMISSIONS, Setup, Store};
 

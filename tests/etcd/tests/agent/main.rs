@@ -1,1 +1,5 @@
 //! End-to-end tests of `e2d agent` beside plain etcd members, with one network namespace per machine.
+
+mod backups;
+mod oracle;
+mod seeded;
