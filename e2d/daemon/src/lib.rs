@@ -7,7 +7,7 @@
 //! |---|---|
 //! | `code`, [`proto`], `journal` | reason codes, the admin API's messages, the decision log |
 //! | [`config`] | settings |
-//! | `disk`, `store`, `auth`, `ec2`, `legacy_backup` | the data directory, the backup store, etcd credentials, EC2, Go e2d's backups |
+//! | `disk`, `store`, `agent_store`, `auth`, `ec2`, `legacy_backup` | the data directory, the backup store, etcd credentials, EC2, Go e2d's backups |
 //! | `restore`, `drill` | restores a backup into a directory; tests that a backup restores |
 //! | `degraded`, [`metrics`], `status`, `key_files` | what a node reports about itself; its certificates and gossip keys |
 //! | `restore_from` | importing another cluster's backups |
@@ -21,6 +21,7 @@
 #![cfg_attr(not(feature = "ec2"), allow(dead_code, reason = "only the EC2 tasks produce some events"))]
 
 pub mod admin;
+mod agent_store;
 mod auth;
 pub mod cli;
 mod code;

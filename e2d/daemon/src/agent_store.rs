@@ -1,0 +1,43 @@
+//! The backup store of `e2d agent`: whose it is, its epochs, and which agent writes to it.
+//!
+//! See `docs/e2d/agent-store.md`. Retention is in `e2d_core::protocol::retention`.
+
+mod election;
+mod epoch;
+mod error;
+mod fence;
+
+pub(crate) use election::{Election, Standing};
+pub(crate) use epoch::{infer_lineage, open};
+pub(crate) use error::AgentStoreError;
+
+use e2d_backup::store::{InvalidKeyError, Key, Object, Prefix, Store, StoreError};
+
+const LEASE_KEY: &str = "writer";
+const MAX_LEASE_BYTES: usize = 256 * 1024;
+
+/// Returns whether an agent has written to this store, even if its lineage object is lost.
+pub(crate) async fn has_lease(store: &dyn Store) -> Result<bool, StoreError> {
+    match read_lease(store).await {
+        Ok(lease) => Ok(lease.is_some()),
+        // A policy for `e2d run` need not allow this key.
+        Err(error) if error.is_object_specific() => Ok(false),
+        Err(error) => Err(error),
+    }
+}
+
+async fn read_lease(store: &dyn Store) -> Result<Option<Object>, StoreError> {
+    store.get(&key(LEASE_KEY)?, MAX_LEASE_BYTES).await
+}
+
+fn key(text: &str) -> Result<Key, StoreError> {
+    Key::new(text).map_err(invalid_name)
+}
+
+pub(crate) fn prefix(text: &str) -> Result<Prefix, StoreError> {
+    Prefix::new(text).map_err(invalid_name)
+}
+
+fn invalid_name(error: InvalidKeyError) -> StoreError {
+    StoreError::Malformed { object: error.text.clone(), source: error.into() }
+}

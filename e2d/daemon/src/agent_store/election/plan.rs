@@ -1,0 +1,80 @@
+//! Decides what an agent does about the writer's lease. Does no I/O, and compares only its own monotonic times.
+
+use e2d_backup::store::Version;
+use e2d_core::base::id::{NodeId, Nonce};
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use std::time::Duration;
+use tokio::time::Instant;
+
+pub(super) const RENEW_INTERVAL: Duration = Duration::from_secs(12);
+/// The holder counts this from before its write, and the others from after their read, so the holder stops first.
+pub(super) const LEASE_DURATION: Duration = Duration::from_secs(16);
+pub(super) const POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// How long a standby can skip its polls after a renewal, and still poll once before the next.
+const QUIET_PERIOD: Duration = Duration::from_millis(10_500);
+
+/// The object `writer`.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) struct Lease {
+    pub(super) node: NodeId,
+    pub(super) name: String,
+    /// Makes each write unique.
+    pub(super) nonce: Nonce,
+    pub(super) released: bool,
+    #[serde(default)]
+    pub(super) report: Value,
+}
+
+/// One version of the lease.
+#[derive(Debug)]
+pub(super) struct Seen {
+    pub(super) version: Version,
+    /// `None` if the object cannot be parsed. It then expires like any other.
+    pub(super) lease: Option<Lease>,
+    pub(super) since: Instant,
+    /// Whether this agent saw the version appear. Otherwise it can be of any age.
+    pub(super) is_fresh: bool,
+}
+
+impl Seen {
+    pub(super) fn is_held_by(&self, node: NodeId) -> bool {
+        self.lease.as_ref().is_some_and(|lease| lease.node == node && !lease.released)
+    }
+
+    pub(super) fn is_free(&self, now: Instant) -> bool {
+        let is_released = self.lease.as_ref().is_some_and(|lease| lease.released);
+        is_released || now >= self.since + LEASE_DURATION
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Action {
+    /// Acquire or renew the lease.
+    Hold,
+    Release,
+    Wait,
+}
+
+/// `seen` is `None` if the store has no lease.
+pub(super) fn plan(seen: Option<&Seen>, node: NodeId, is_eligible: bool, now: Instant) -> Action {
+    let is_ours = seen.is_some_and(|seen| seen.is_held_by(node));
+    let is_free = seen.is_none_or(|seen| seen.is_free(now));
+
+    if is_eligible && (is_ours || is_free) {
+        Action::Hold
+    } else if is_ours {
+        Action::Release
+    } else {
+        Action::Wait
+    }
+}
+
+/// Returns how long a standby that pays for its requests waits, after the poll that found a new version.
+///
+/// A renewal that was on schedule, and was noticed at once, predicts the next one.
+pub(super) fn pause_after_renewal(since_last_renewal: Duration, since_last_poll: Duration) -> Duration {
+    let is_on_schedule = since_last_renewal.abs_diff(RENEW_INTERVAL) < 2 * POLL_INTERVAL;
+    let is_noticed_at_once = since_last_poll < 2 * POLL_INTERVAL;
+    if is_on_schedule && is_noticed_at_once { QUIET_PERIOD } else { POLL_INTERVAL }
+}
