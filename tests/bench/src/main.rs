@@ -3,6 +3,7 @@
 //! A missed goal or a failed safety check is recorded, and makes the exit code 1. A failed safety check also
 //! invalidates the timings.
 
+mod agent;
 mod bootstrap;
 mod data;
 mod failure_detection;
@@ -62,6 +63,9 @@ struct Arguments {
     /// Directory for the results; the page is written beside it.
     #[arg(long)]
     record: Option<Utf8PathBuf>,
+    /// Runs T18 with little data and short windows, to test the benchmark itself.
+    #[arg(long, conflicts_with = "record")]
+    trial: bool,
 }
 
 /// A benchmark, by the number of its goal in `docs/design/guarantees.md`.
@@ -83,6 +87,7 @@ enum Name {
     T15,
     T16,
     T17,
+    T18,
 }
 
 #[expect(clippy::print_stderr, reason = "errors go to stderr")]
@@ -120,6 +125,7 @@ fn run(arguments: Arguments) -> Result<ExitCode> {
             Name::T15 => Box::pin(replica::measure(&run, record)).await,
             Name::T16 => Box::pin(outages::measure(&run, record)).await,
             Name::T17 => Box::pin(packages::measure(&run, record)).await,
+            Name::T18 => Box::pin(agent::measure(&run, record, arguments.trial)).await,
         })?;
         print_results(&record);
         all_passed &= record.passed();

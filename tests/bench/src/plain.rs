@@ -8,6 +8,7 @@ use crate::wait::{run_command, until};
 use anyhow::{Context, Result};
 use camino::Utf8Path;
 use e2d_testkit::Network;
+use std::process::Command;
 use tokio::task::JoinSet;
 
 /// The value of etcd's `--initial-cluster-token`.
@@ -43,7 +44,7 @@ impl<'a> Plain<'a> {
             restore
                 .args(["snapshot", "restore", &database, "--skip-hash-check", "--mark-compacted"])
                 .args(["--bump-revision", "1000000000", "--data-dir", self.machines.data_dir(n).as_str()])
-                .args(["--name", &format!("n{n}"), "--initial-advertise-peer-urls", &self.peer_url(n)])
+                .args(["--name", &format!("n{n}"), "--initial-advertise-peer-urls", &peer_url(&self.machines, n)])
                 .args(["--initial-cluster", &self.initial_cluster(), "--initial-cluster-token", TOKEN]);
             machines.spawn(async move {
                 run_command(unpack).await?;
@@ -59,15 +60,14 @@ impl<'a> Plain<'a> {
     }
 
     fn initial_cluster(&self) -> String {
-        let all: Vec<String> = MEMBERS.into_iter().map(|n| format!("n{n}={}", self.peer_url(n))).collect();
-        all.join(",")
+        initial_cluster(&self.machines, &MEMBERS)
     }
 
     /// Replaces the dead member on machine `victim`, whose disk must be empty: removes it, adds and starts a learner,
     /// and promotes the learner as soon as etcd allows. The requests go to machine `survivor`.
     pub(crate) async fn replace(&mut self, victim: u8, survivor: u8) -> Result<()> {
         let client = member::client(&self.machines.address(survivor)).await?;
-        let url = self.peer_url(victim);
+        let url = peer_url(&self.machines, victim);
         let (dead, _) = until("a list of members", async || {
             let members = client.members(e2d_etcd::client::Consistency::Linearizable).await?;
             let dead = members.iter().find(|member| member.peer_urls.contains(&url)).context("no such member")?;
@@ -94,19 +94,35 @@ impl<'a> Plain<'a> {
         Ok(until("three voters", async || member::check_health(&addresses).await).await?.0)
     }
 
-    fn peer_url(&self, n: u8) -> String {
-        format!("http://{}:2380", self.machines.address(n))
-    }
-
     fn start(&mut self, n: u8, name: &str, state: &str, cluster: &str) -> Result<()> {
-        let (peer, address) = (self.peer_url(n), self.machines.address(n));
-        let mut run = self.machines.command(n, &self.binaries.etcd.join("etcd"));
-        run.args(["--name", name, "--data-dir", self.machines.data_dir(n).as_str()])
-            .args(["--listen-peer-urls", &peer, "--initial-advertise-peer-urls", &peer])
-            .args(["--listen-client-urls", &format!("http://{address}:2379")])
-            .args(["--advertise-client-urls", &format!("http://{address}:2379")])
-            .args(["--initial-cluster", cluster, "--initial-cluster-state", state])
-            .args(["--initial-cluster-token", TOKEN, "--quota-backend-bytes", "8589934592", "--logger", "zap"]);
+        let mut run = etcd_command(&self.machines, self.binaries, n);
+        run.args(["--name", name, "--data-dir", self.machines.data_dir(n).as_str()]).args([
+            "--initial-cluster",
+            cluster,
+            "--initial-cluster-state",
+            state,
+        ]);
         self.machines.run(n, &mut run)
     }
+}
+
+/// Builds the command for etcd on machine `n`, without its name, data directory and members.
+pub(crate) fn etcd_command(machines: &Machines<'_>, binaries: &Binaries, n: u8) -> Command {
+    let peer = peer_url(machines, n);
+    let client = format!("http://{}:2379", machines.address(n));
+
+    let mut etcd = machines.command(n, &binaries.etcd.join("etcd"));
+    etcd.args(["--listen-peer-urls", &peer, "--initial-advertise-peer-urls", &peer])
+        .args(["--listen-client-urls", &client, "--advertise-client-urls", &client])
+        .args(["--initial-cluster-token", TOKEN, "--quota-backend-bytes", "8589934592", "--logger", "zap"]);
+    etcd
+}
+
+pub(crate) fn initial_cluster(machines: &Machines<'_>, members: &[u8]) -> String {
+    let all: Vec<String> = members.iter().map(|n| format!("n{n}={}", peer_url(machines, *n))).collect();
+    all.join(",")
+}
+
+fn peer_url(machines: &Machines<'_>, n: u8) -> String {
+    format!("http://{}:2380", machines.address(n))
 }

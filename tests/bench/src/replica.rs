@@ -18,10 +18,10 @@ const RUNS: usize = 5;
 const WINDOW: Duration = Duration::from_mins(1);
 const WRITE_INTERVAL: Duration = Duration::from_millis(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
-const HOURS_PER_MONTH: f64 = 720.0;
+pub(crate) const HOURS_PER_MONTH: f64 = 720.0;
 /// S3's prices per request, in units of $0.0000001.
-const WRITE_PRICE: u64 = 50;
-const READ_PRICE: u64 = 4;
+pub(crate) const WRITE_PRICE: u64 = 50;
+pub(crate) const READ_PRICE: u64 = 4;
 
 pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
     record.what =

@@ -125,7 +125,7 @@ async fn run_cycle(
 
 /// Returns the seconds of acknowledged writes that the restore lost. `acks` and its subset `lost` must be sorted by
 /// revision.
-fn seconds_lost(acks: &[Ack], lost: &[Ack], crashed_at: Instant) -> Result<f64> {
+pub(crate) fn seconds_lost(acks: &[Ack], lost: &[Ack], crashed_at: Instant) -> Result<f64> {
     let Some(first_lost) = lost.first() else { return Ok(0.0) };
     // This is 0 if the crash came right after the epoch's first snapshot, which predates these writes.
     let kept = acks.len() - lost.len();

@@ -1,13 +1,14 @@
-//! A cluster with e2d and etcd on each machine.
+//! A cluster with e2d and etcd on each machine: `e2d run`, or `e2d agent` beside plain etcd.
 
 use crate::machines::{Binaries, MACHINES, MEMBERS, Machines};
 use crate::member::{self, HealthyCluster};
+use crate::plain;
 use crate::wait::{run_command, until};
 use anyhow::{Context, Result, ensure};
 use camino::Utf8PathBuf;
 use e2d::proto::admin_client::AdminClient;
 use e2d::proto::{Peer, StatusReply, StatusRequest};
-use e2d_testkit::{LogGate, Network, Proxy, S3Server, Scratch};
+use e2d_testkit::{LogGate, Network, Process, Proxy, S3Server, Scratch};
 use std::net::SocketAddr;
 use std::process::Command;
 use std::time::Duration;
@@ -34,6 +35,8 @@ pub(crate) struct Supervised<'a> {
     s3: Option<(S3Server, Scratch)>,
     size: u8,
     options: Vec<String>,
+    /// Empty unless the machines run agents.
+    plain_etcd: Vec<Process>,
 }
 
 impl<'a> Supervised<'a> {
@@ -53,7 +56,7 @@ impl<'a> Supervised<'a> {
         let machines = Machines::new(network)?;
         fs_err::create_dir(machines.dir().join("store"))?;
         let options = options.iter().map(ToString::to_string).collect();
-        let mut cluster = Self { machines, binaries, store, s3: None, size, options };
+        let mut cluster = Self { machines, binaries, store, s3: None, size, options, plain_etcd: Vec::new() };
         if matches!(store, Store::Bucket | Store::SecondBucket) {
             let host = network.node(if store == Store::Bucket { Network::HUB } else { 3 });
             let scratch = Scratch::new("bench-s3")?;
@@ -117,8 +120,36 @@ impl<'a> Supervised<'a> {
         self.machines.dir().join(format!("machine-id{n}"))
     }
 
+    /// Starts plain etcd on every member's machine. From then on, [`Self::start`] starts an agent.
+    pub(crate) fn start_plain_etcd(&mut self) -> Result<()> {
+        for n in self.members() {
+            let dir = self.machines.dir().join(format!("etcd{n}"));
+            let mut etcd = plain::etcd_command(&self.machines, self.binaries, n);
+            etcd.args(["--name", &format!("n{n}"), "--data-dir", dir.as_str()]);
+            etcd.args(["--initial-cluster", &plain::initial_cluster(&self.machines, &self.members())]);
+            self.plain_etcd.push(Process::spawn("etcd", &mut etcd, &dir.with_extension("log"))?);
+        }
+        Ok(())
+    }
+
     /// Starts e2d on a machine.
     pub(crate) fn start(&mut self, n: u8) -> Result<()> {
+        let mut e2d = if self.plain_etcd.is_empty() { self.supervisor_command(n) } else { self.agent_command(n) };
+        e2d.args(["--etcd-bin-dir", self.binaries.etcd.as_str(), "--data-dir", self.machines.data_dir(n).as_str()]);
+        e2d.args(&self.options);
+        self.add_store(&mut e2d);
+
+        self.machines.run(n, &mut e2d)
+    }
+
+    fn agent_command(&self, n: u8) -> Command {
+        let endpoint = format!("http://{}:2379", self.machines.address(n));
+        let mut agent = self.machines.command(n, &self.binaries.e2d);
+        agent.args(["agent", "--log-format", "json", "--endpoints", &endpoint]);
+        agent
+    }
+
+    fn supervisor_command(&self, n: u8) -> Command {
         let last = if self.size == 1 { 1 } else { MACHINES };
         let peers: Vec<String> = (1..=last).map(|n| self.machines.address(n)).collect();
         let mut run = self.machines.command(n, &self.binaries.e2d);
@@ -127,10 +158,17 @@ impl<'a> Supervised<'a> {
             run = self.machines.command(n, "unshare".into());
             run.args(["--mount", "sh", "-c", script]).arg(self.machine_id(n)).arg(&self.binaries.e2d);
         }
-        run.args(["run", "--insecure", "--log-format", "json", "--host", &self.machines.address(n)])
-            .args(["--required-cluster-size", &self.size.to_string(), "--bootstrap-addrs", &peers.join(",")])
-            .args(["--etcd-bin-dir", self.binaries.etcd.as_str(), "--data-dir", self.machines.data_dir(n).as_str()])
-            .args(&self.options);
+        run.args(["run", "--insecure", "--log-format", "json", "--host", &self.machines.address(n)]).args([
+            "--required-cluster-size",
+            &self.size.to_string(),
+            "--bootstrap-addrs",
+            &peers.join(","),
+        ]);
+        run
+    }
+
+    /// Points an e2d command at the cluster's backup store.
+    pub(crate) fn add_store(&self, run: &mut Command) {
         match (self.store, &self.s3) {
             (Store::Directory, _) => drop(run.args(["--snapshot-url", &format!("file://{}/", self.store_dir())])),
             (_, Some((server, _))) => {
@@ -139,7 +177,6 @@ impl<'a> Supervised<'a> {
             }
             (_, None) => {}
         }
-        self.machines.run(n, &mut run)
     }
 
     /// Starts e2d on every member's machine.

@@ -82,6 +82,10 @@ pub(super) const BENCHMARKS: &[Benchmark] = &[
         "two members killed, all nodes stopped, the leader's e2d killed; --previous adds a baseline",
     ),
     goal("packages", "T17", "image size, the bundle's first backup, and the packaged e2d against a native build"),
+    Benchmark {
+        parts: &[Iproute2, Nftables, Etcd36, Versitygw],
+        ..goal("agent", "T18", "`e2d agent`: writes lost, failover, etcd's throughput, memory and S3 cost")
+    },
     example("backup-throughput", "e2d-backup", "throughput", "writing and reading a snapshot, without etcd"),
     example("backup-polling", "e2d-backup", "polling", "polling a backup store, with and without the cache"),
     example("gossip-detection", "e2d-gossip", "detection", "failure detection in virtual time"),
