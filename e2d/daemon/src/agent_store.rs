@@ -6,6 +6,7 @@ mod election;
 mod epoch;
 mod error;
 mod fence;
+pub(crate) mod scope;
 
 pub(crate) use election::{Election, Standing};
 pub(crate) use epoch::{infer_lineage, open};

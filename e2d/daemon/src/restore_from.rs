@@ -4,6 +4,7 @@
 
 pub(crate) mod origin;
 
+use crate::agent_store::scope::{self, ScopeError, Wanted};
 use crate::auth::{self, InspectError};
 use crate::config::{RestoreFrom, RestorePoint, Site};
 use crate::store::{self, KeysError};
@@ -51,6 +52,8 @@ pub(crate) enum RestoreFromError {
         AuthVeto::NoCredentials => "--etcd-password-file",
     })]
     Auth(AuthVeto),
+    #[error("{0}; select a point with --restore-at, or export one with `e2d snapshot export --epoch` and import that")]
+    Epoch(ScopeError),
     #[error(transparent)]
     Keys(#[from] KeysError),
     #[error(transparent)]
@@ -83,6 +86,15 @@ impl From<HistoryError> for RestoreFromError {
     }
 }
 
+impl From<ScopeError> for RestoreFromError {
+    fn from(error: ScopeError) -> Self {
+        match error {
+            ScopeError::Store(cause) => Self::Store(cause),
+            other => Self::Epoch(other),
+        }
+    }
+}
+
 /// The backup to import.
 pub(crate) struct Selected {
     pub(crate) source: KeyedStore,
@@ -109,8 +121,15 @@ pub(crate) async fn select(
 
     // Without an intact lineage object, the source cluster is inferred from its snapshots.
     let object = lineage::read_original_or_copy(&**store).await?.filter(|object| !lineage::is_truncated(&object.bytes));
-    let lineage = object.map(|object| Lineage::decode(&object.bytes)).transpose()?.map(|(lineage, _)| lineage);
-    let contents = catalogue::read(store, keys).await?;
+    let mut lineage = object.map(|object| Lineage::decode(&object.bytes)).transpose()?.map(|(lineage, _)| lineage);
+    let mut contents = catalogue::read(store, keys).await?;
+
+    let point = match settings.point {
+        RestorePoint::Latest => Wanted::Latest,
+        RestorePoint::Revision(revision) => Wanted::Revision(revision),
+        RestorePoint::At(time) => Wanted::Time(time),
+    };
+    let scope = scope::narrow((&**store, keys), &mut contents, &mut lineage, None, point).await?;
     let criteria = match &lineage {
         Some(lineage) => SelectionCriteria::of(lineage, &contents, Trust::Verified),
         None => infer_criteria(&contents, &url)?,
@@ -158,7 +177,10 @@ pub(crate) async fn select(
     // restore point, and for each later epoch `Policy::bump`, which exceeds what one epoch can write.
     let newest = usable.iter().map(|listed| contents.reachable_revision(listed)).max().unwrap_or(wanted);
     let later_epochs = criteria.epoch.0.saturating_sub(listed.stream().epoch.0);
-    let discarded_revisions = newest.0.saturating_sub(wanted.0).max(0).unsigned_abs();
+    let discarded_revisions = match scope {
+        Some(scope) => scope.lead_over(wanted),
+        None => newest.0.saturating_sub(wanted.0).max(0).unsigned_abs(),
+    };
     let extra_bump = Policy::default().bump.saturating_mul(later_epochs).saturating_add(discarded_revisions);
 
     let has_outdated_users = auth::is_outdated(&auth_view, &listed.archive);

@@ -1,7 +1,8 @@
 //! Reads past keys and their changes from the backup store alone.
 //!
 //! `inventory` decides which backups answer a question, `state` reads the keys at a revision, and `log` reads the changes
-//! after one. Revisions increase across restores (S9), so a revision identifies a point in any epoch.
+//! after one. Revisions increase across restores (S9), so a revision identifies a point in any epoch. That
+//! does not hold for the backups of `e2d agent`, so a history covers only one of their epochs.
 //!
 //! This crate is internal to the `e2d` binary. Its items can change in any release.
 
@@ -28,7 +29,7 @@ use e2d_backup::delta::{self, Stream};
 use e2d_backup::keys::Keys;
 use e2d_backup::snapshot::{Outcome, StoredSnapshot};
 use e2d_backup::store::{Store, StoreError, with_retries};
-use e2d_core::base::id::{LineageId, Revision};
+use e2d_core::base::id::{Epoch, LineageId, Revision};
 use e2d_core::protocol::retention::Rules;
 use e2d_core::state::lineage::Lineage;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
@@ -44,6 +45,10 @@ pub struct History {
     store: Arc<dyn Store>,
     keys: Keys,
     pub lineage: LineageId,
+    /// The only epoch that is read, if these are an agent's backups.
+    pub agent_epoch: Option<Epoch>,
+    /// Whether that epoch has ended, so that etcd's state after its last backup is unknown.
+    pub has_ended: bool,
     /// The directory for temporary files, which have no names.
     pub scratch: Utf8PathBuf,
     /// In the order of the inventory's snapshots.
@@ -71,6 +76,8 @@ impl History {
         let lineage = object.map(|object| object.lineage).or(sole_lineage);
 
         let mut usable = lineage.map(|lineage| restorable_snapshots(contents, lineage, object)).unwrap_or_default();
+        let agent_epoch = object.filter(|object| object.is_agent()).map(|object| object.epoch);
+        usable.retain(|listed| agent_epoch.is_none_or(|epoch| listed.stream().epoch == epoch));
         usable.sort_by_key(|listed| (listed.stream(), listed.revision(), listed.archive.manifest.raft_index));
         let lineage = match lineage {
             Some(lineage) if !usable.is_empty() => lineage,
@@ -97,7 +104,17 @@ impl History {
         };
 
         let snapshots = usable.iter().map(|listed| listed.archive.clone()).collect();
-        Ok(Self { store, keys, lineage, scratch, snapshots, inventory, listed_after: END })
+        Ok(Self {
+            store,
+            keys,
+            lineage,
+            agent_epoch,
+            has_ended: false,
+            scratch,
+            snapshots,
+            inventory,
+            listed_after: END,
+        })
     }
 
     /// Returns the last point that was backed up by `time`, or the latest one.
@@ -107,7 +124,14 @@ impl History {
         // For a time, one more snapshot reveals a clock step shortly before the last one.
         let first = early.checked_sub(if time.is_some() { 2 } else { 1 });
         self.list_after(first.map_or(Revision(0), |first| snapshots[first].revision)).await?;
-        time.map_or_else(|| self.inventory.latest(), |time| self.inventory.point_at(time, Timestamp::now()))
+
+        let Some(time) = time else { return self.inventory.latest() };
+        let point = self.inventory.point_at(time, Timestamp::now())?;
+        if self.has_ended && time > point.time && self.inventory.latest().is_ok_and(|latest| latest == point) {
+            let wanted = format!("{time:.0}, which is after the last backup of an ended epoch");
+            return Err(HistoryError::NotCovered { wanted, nearest: vec![point] });
+        }
+        Ok(point)
     }
 
     /// Checks from the listing alone that the backups have the keys at a revision.

@@ -24,6 +24,8 @@ pub(super) enum Code {
     NoVerifiedSnapshot,
     RestorePointUnavailable,
     RestoreTimeAmbiguous,
+    RevisionAmbiguous,
+    EpochUnavailable,
     RestoreIntoDataDir,
     KeyNotFound,
     KeyRestoreRefused,

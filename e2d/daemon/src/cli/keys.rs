@@ -13,7 +13,8 @@ mod usage;
 use super::exit::Failure;
 use super::output::{Format, note};
 use super::rpc;
-use super::snapshot::{Catalog, StoreArgs, scratch_dir};
+use super::snapshot::{Catalog, EpochFlag, StoreArgs, name_epoch, scratch_dir};
+use crate::agent_store::scope::{Scope, Wanted};
 use crate::config::Site;
 use clap::{Args, Subcommand};
 use e2d_history::History;
@@ -30,6 +31,8 @@ authentication.";
 pub struct KeysArgs {
     #[command(flatten)]
     store: StoreArgs,
+    #[command(flatten)]
+    epoch: EpochFlag,
     /// Read \xNN in KEY or PREFIX as one byte, as these commands print it
     #[arg(long, global = true)]
     escaped: bool,
@@ -63,33 +66,54 @@ impl KeysArgs {
     pub fn execute(&self) -> Result<(), Failure> {
         rpc::block_on(Box::pin(async {
             let site = self.store.site().await?;
-            let history = &mut open(&site).await?;
-            match &self.command {
+            let (history, scope) = &mut open(&site, self.epoch, self.command.wanted()).await?;
+
+            let outcome = match &self.command {
                 Command::List(args) => args.run(self, history).await,
                 Command::Get(args) => args.run(self, history).await,
                 Command::Log(args) => args.run(self, history).await,
-                Command::Diff(args) => args.run(self, history).await,
+                Command::Diff(args) => Box::pin(args.run(self, &site, history)).await,
                 Command::Usage(args) => args.run(self, history).await,
                 Command::Revision(at) => read::print_revision(at, self.output, history).await,
                 Command::Restore(args) => Box::pin(args.run(self, &site, history)).await,
-            }
+            };
+            outcome.map_err(|failure| name_epoch(failure, scope.as_ref()))
         }))
     }
 }
 
-async fn open(site: &Site) -> Result<History, Failure> {
-    let catalog = Catalog::open_without_deltas(site).await?;
+impl Command {
+    /// Returns the command's main point in time.
+    fn wanted(&self) -> Wanted {
+        match self {
+            Self::List(read::ListArgs { at, .. }) | Self::Get(read::GetArgs { at, .. }) | Self::Revision(at) => {
+                at.wanted()
+            }
+            Self::Log(args) => args.revision.wanted(args.since),
+            Self::Diff(args) => args.revision.wanted(args.from),
+            Self::Restore(args) => args.revision.wanted(args.at),
+            Self::Usage(_) => Wanted::Latest,
+        }
+    }
+}
+
+async fn open(site: &Site, epoch: EpochFlag, wanted: Wanted) -> Result<(History, Option<Scope>), Failure> {
+    let mut catalog = Box::pin(Catalog::open_without_deltas(site)).await?;
+    catalog.narrow(epoch, wanted).await?;
+
     let scratch = std::env::var("TMPDIR").ok().filter(|path| !path.is_empty());
     let scratch = scratch.map_or_else(|| scratch_dir(site), Into::into);
-    let history = History::new(
+    let mut history = History::new(
         (catalog.store.clone(), catalog.keys.clone()),
         &catalog.contents,
         catalog.lineage()?,
         &site.keep,
         scratch,
     )?;
+    history.has_ended = catalog.scope.as_ref().is_some_and(|scope| scope.has_ended);
+
     if let Some(newest) = catalog.contents.unreadable.last() {
         note(&format!("ignoring unreadable snapshots ({}): {}", catalog.contents.unreadable.len(), newest.reason));
     }
-    Ok(history)
+    Ok((history, catalog.scope))
 }

@@ -10,7 +10,7 @@ pub(super) mod source;
 
 use super::exit::Failure;
 use super::output::Format;
-use super::snapshot::{Catalog, SnapshotRef, StoreArgs, until_interrupted};
+use super::snapshot::{EpochFlag, SnapshotRef, StoreArgs, until_interrupted};
 use camino::Utf8PathBuf;
 use clap::Args;
 use e2d_core::base::id::{MemberId, Revision};
@@ -75,9 +75,13 @@ pub struct RestoreTarget {
 impl RestoreArgs {
     /// Prints the preview, and restores if `--yes` is set.
     pub fn execute(&self) -> Result<(), Failure> {
+        self.execute_with(EpochFlag::default())
+    }
+
+    pub(super) fn execute_with(&self, epoch: EpochFlag) -> Result<(), Failure> {
         until_interrupted(async {
             let site = self.store.site().await?;
-            let catalog = Catalog::open(&site).await?;
+            let catalog = Box::pin(self.selector().open(&site, epoch)).await?;
             match &self.target.into {
                 Some(dir) => into::restore(self, &site, &catalog, dir).await,
                 None => cluster::restore(self, &site, &catalog).await,

@@ -6,7 +6,7 @@
 
 use super::exit::Failure;
 use super::member_names::MemberNames;
-use super::snapshot::ExportPoint;
+use super::snapshot::{DeleteEpoch, EpochFlag, ExportPoint};
 use super::why::WhyDetail;
 use super::{Cli, Command, RunArgs, log_warnings, logging};
 use crate::config;
@@ -14,12 +14,17 @@ use clap::{ArgMatches, Args, CommandFactory as _, FromArgMatches};
 use std::ffi::OsString;
 
 const SNAPSHOT_EXPORT: &[&str] = &["snapshot", "export"];
+const SNAPSHOT_PRUNE: &[&str] = &["snapshot", "prune"];
+const RESTORE: &[&str] = &["restore"];
 const WHY: &[&str] = &["why"];
 
 #[derive(Debug)]
 pub(super) struct Root {
     released: Cli,
     export: ExportPoint,
+    export_epoch: EpochFlag,
+    restore_epoch: EpochFlag,
+    delete_epoch: DeleteEpoch,
     why: WhyDetail,
     members: MemberNames,
 }
@@ -28,6 +33,9 @@ impl Root {
     /// Returns the definition behind parsing, help, completions, man pages and the reference.
     pub(super) fn command() -> clap::Command {
         let command = attach::<ExportPoint>(Cli::command(), SNAPSHOT_EXPORT);
+        let command = attach::<EpochFlag>(command, SNAPSHOT_EXPORT);
+        let command = attach::<EpochFlag>(command, RESTORE);
+        let command = attach::<DeleteEpoch>(command, SNAPSHOT_PRUNE);
         let command = attach::<WhyDetail>(command, WHY);
         MemberNames::accept(command)
     }
@@ -37,6 +45,9 @@ impl Root {
         Ok(Self {
             released: Cli::from_arg_matches(&matches)?,
             export: read(&matches, SNAPSHOT_EXPORT)?,
+            export_epoch: read(&matches, SNAPSHOT_EXPORT)?,
+            restore_epoch: read(&matches, RESTORE)?,
+            delete_epoch: read(&matches, SNAPSHOT_PRUNE)?,
             why: read(&matches, WHY)?,
             members: MemberNames::read(&matches),
         })
@@ -64,8 +75,8 @@ impl Root {
             Command::Upgrade(args) => args.execute(),
             Command::Defrag(args) => args.execute(),
             Command::Env(args) => args.execute(),
-            Command::Snapshot(args) => args.execute_with(&self.export),
-            Command::Restore(args) => args.execute(),
+            Command::Snapshot(args) => args.execute_with(&self.export, self.export_epoch, self.delete_epoch),
+            Command::Restore(args) => args.execute_with(self.restore_epoch),
             Command::Keys(args) => args.execute(),
             Command::Pause(args) => args.execute(),
             Command::Resume(args) => args.execute(),

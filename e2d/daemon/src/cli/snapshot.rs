@@ -2,7 +2,9 @@
 
 mod catalog;
 mod copy;
+mod delete_epoch;
 mod drill;
+mod epoch;
 mod export;
 mod import;
 mod list;
@@ -15,6 +17,8 @@ mod verify;
 
 pub(super) use catalog::{Catalog, exit_of, open, short_id, store_failure};
 pub use copy::CopyArgs;
+pub(super) use delete_epoch::DeleteEpoch;
+pub(super) use epoch::{EpochFlag, name_epoch};
 pub(super) use export::ExportPoint;
 pub(super) use list::summary;
 pub use save_file::SaveFile;
@@ -268,15 +272,20 @@ pub enum SnapshotVerb {
 impl SnapshotArgs {
     /// Runs the subcommand and prints its result.
     pub fn execute(&self) -> Result<(), Failure> {
-        self.execute_with(&ExportPoint::default())
+        self.execute_with(&ExportPoint::default(), EpochFlag::default(), DeleteEpoch::default())
     }
 
-    /// Runs an `e2d snapshot` subcommand and prints its result. `export_point` has the flags that select the revision
-    /// for `export`; the other subcommands ignore it.
+    /// Runs an `e2d snapshot` subcommand and prints its result. `export_point` and `epoch` are flags of `export`, and
+    /// `delete` is one of `prune`.
     ///
     /// Saving to the backup store is a request to the leader's daemon. Everything else runs in this process, where
     /// SIGINT or SIGTERM cancels it and removes its temporary files.
-    pub(super) fn execute_with(&self, export_point: &ExportPoint) -> Result<(), Failure> {
+    pub(super) fn execute_with(
+        &self,
+        export_point: &ExportPoint,
+        epoch: EpochFlag,
+        delete: DeleteEpoch,
+    ) -> Result<(), Failure> {
         let saves_to_store = matches!(self.verb, SnapshotVerb::Save) && self.save_file.0.is_none();
         if saves_to_store {
             return save::save(&self.store.site, self.output);
@@ -315,13 +324,13 @@ impl SnapshotArgs {
                     verify::verify(&catalog, snapshot, &site, drill_revision, self.output).await
                 }
                 SnapshotVerb::Export { archive, to } => {
-                    let catalog = Catalog::open(&site).await?;
+                    let catalog = Box::pin(export_point.selector(archive).open(&site, epoch)).await?;
                     Box::pin(export::export(self, &site, &catalog, archive, export_point, to)).await
                 }
                 SnapshotVerb::Import { source, old_ca_key } => {
                     import::import(&site, source.as_deref(), old_ca_key.as_deref(), self.output).await
                 }
-                SnapshotVerb::Prune { yes, dry_run } => prune::prune(&site, *yes, *dry_run, self.output).await,
+                SnapshotVerb::Prune { yes, dry_run } => prune::prune(&site, delete, *yes, *dry_run, self.output).await,
                 SnapshotVerb::Rewrap => Box::pin(rewrap::rewrap_all(&self.store.site, site, self.output)).await,
                 SnapshotVerb::Copy(args) => Box::pin(args.copy(&self.store.site, &site, self.output)).await,
             }

@@ -5,7 +5,7 @@ use crate::proto::StatusReply;
 use crate::store;
 use anyhow::{Context as _, Result};
 use e2d_backup::{catalogue, lineage};
-use e2d_core::base::id::Revision;
+use e2d_core::base::id::{Epoch, Revision};
 use e2d_core::state::lineage::Lineage;
 use e2d_history::key::KeyRange;
 use e2d_history::{Detail, Event, History};
@@ -81,6 +81,8 @@ struct Counter {
     reader: Option<catalogue::Reader>,
     counts: Counts,
     counted_until: Revision,
+    /// The epoch of `counted_until` in an agent's store, where revisions can repeat.
+    agent_epoch: Option<Epoch>,
 }
 
 impl Counter {
@@ -93,6 +95,11 @@ impl Counter {
         let lineage = lineage::read(&*store).await?.map(|object| Lineage::decode(&object.bytes)).transpose()?;
         let lineage = lineage.as_ref().map(|(lineage, _)| lineage);
         let mut history = History::new((store, keys), &contents, lineage, &site.keep, site.data_dir.clone())?;
+
+        if self.agent_epoch != history.agent_epoch {
+            self.agent_epoch = history.agent_epoch;
+            self.counted_until = Revision(0);
+        }
 
         let after = self.counted_until;
         let count = |time: Timestamp, event| {

@@ -3,8 +3,10 @@
 use super::KeysArgs;
 use super::output::{Rows, put_json, with_key};
 use super::select::{RevisionFlag, Time};
+use crate::agent_store::scope::Wanted;
 use crate::cli::exit::Failure;
 use crate::cli::output::note;
+use crate::config::Site;
 use clap::Args;
 use e2d_history::History;
 use e2d_history::key::escape;
@@ -20,29 +22,36 @@ pub(super) struct DiffArgs {
     prefix: OsString,
     /// Earlier point in time
     #[arg(long, value_name = "TIME", required_unless_present = "revision")]
-    from: Option<Time>,
+    pub(super) from: Option<Time>,
     /// Later point in time [default: the latest backup]
     #[arg(long, value_name = "TIME")]
     to: Option<Time>,
     #[command(flatten)]
-    revision: RevisionFlag,
+    pub(super) revision: RevisionFlag,
 }
 
 impl DiffArgs {
     /// Runs `e2d keys diff`: prints the keys under a prefix that were added, changed or deleted between two points in
     /// time. Both states are read from the backups.
-    pub(super) async fn run(&self, args: &KeysArgs, history: &mut History) -> Result<(), Failure> {
+    pub(super) async fn run(&self, args: &KeysArgs, site: &Site, history: &mut History) -> Result<(), Failure> {
         let is_prefix = true;
         let range = args.range(&self.prefix, is_prefix)?;
 
         // `self.revision` is the --revision flag. It can replace `from`, and makes bare numbers mean revisions.
         let from = self.revision.resolve(history, self.revision.or(self.from)?).await?;
-        let to = self.revision.resolve(history, self.to).await?;
+
+        // In an agent's store, the two points can be in different epochs.
+        let mut later = None;
+        if history.agent_epoch.is_some() {
+            later = Some(super::open(site, args.epoch, self.to.map_or(Wanted::Latest, Wanted::from)).await?.0);
+        }
+        let is_one_history = later.as_ref().is_none_or(|later| later.agent_epoch == history.agent_epoch);
+        let to = self.revision.resolve(later.as_mut().unwrap_or(history), self.to).await?;
         // Fail before the first download if the backups do not cover `to`.
-        history.check_revision(to).await?;
+        later.as_mut().unwrap_or(history).check_revision(to).await?;
 
         let mut old = history.state(from, &range).await?;
-        let mut new = history.state(to, &range).await?;
+        let mut new = later.as_mut().unwrap_or(history).state(to, &range).await?;
         let mut rows = Rows::new(args.output, "keys", "CHANGE   KEY");
         let mut added = 0_u64;
         let mut changed = 0_u64;
@@ -57,8 +66,8 @@ impl DiffArgs {
                 [_, None] => ("deleted", &mut deleted),
                 [Some(before), Some(after)] => {
                     // A key that was rewritten with the same value and lease has not changed.
-                    let is_unchanged =
-                        before == after || (before.lease == after.lease && old.value(before)? == new.value(after)?);
+                    let is_unchanged = (is_one_history && before == after)
+                        || (before.lease == after.lease && old.value(before)? == new.value(after)?);
                     if is_unchanged {
                         continue;
                     }

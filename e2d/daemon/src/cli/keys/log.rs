@@ -4,7 +4,8 @@ use super::KeysArgs;
 use super::binary::Records;
 use super::output::{Rows, key_and_value, put_json, with_key};
 use super::select::{RevisionFlag, Time};
-use crate::cli::exit::Failure;
+use crate::cli::code::Code;
+use crate::cli::exit::{Exit, Failure};
 use crate::cli::output::note;
 use clap::Args;
 use e2d_core::base::id::Revision;
@@ -27,9 +28,9 @@ pub(super) struct LogArgs {
     prefix: bool,
     /// Show the changes after this time [default: as far back as the backups have no gap]
     #[arg(long, value_name = "TIME")]
-    since: Option<Time>,
+    pub(super) since: Option<Time>,
     #[command(flatten)]
-    revision: RevisionFlag,
+    pub(super) revision: RevisionFlag,
     /// Omit puts
     #[arg(long)]
     deleted: bool,
@@ -47,6 +48,12 @@ impl LogArgs {
     ///
     /// Starts after `--since` or `--revision`, or else as far back as the backups go without a gap.
     pub(super) async fn run(&self, args: &KeysArgs, history: &mut History) -> Result<(), Failure> {
+        if history.has_ended && args.epoch.epoch.is_none() {
+            let message = "the log would start in an epoch that has ended, and cannot continue into the next";
+            let hint = "choose one epoch with --epoch, or compare two with `e2d keys diff`".to_owned();
+            return Err(Failure::boxed(Exit::Failed, message.into(), Some(hint)).reason(Code::EpochUnavailable));
+        }
+
         let range = args.range(&self.key, self.prefix)?;
         let since = self.revision.or(self.since)?;
         let after = match since {

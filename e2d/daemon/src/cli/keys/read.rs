@@ -23,7 +23,7 @@ pub(super) struct ListArgs {
     #[arg(default_value = "", hide_default_value = true)]
     prefix: OsString,
     #[command(flatten)]
-    at: At,
+    pub(super) at: At,
     /// Also print the values
     #[arg(long)]
     values: bool,
@@ -55,7 +55,7 @@ impl ListArgs {
             };
             rows.push(line, || with_key(put_json(&put, value.as_deref()), &put.key));
         }
-        rows.finish(&json!({"revision": revision}))
+        rows.finish(&position(history, revision))
     }
 }
 
@@ -66,7 +66,7 @@ pub(super) struct GetArgs {
     /// Key to read
     key: OsString,
     #[command(flatten)]
-    at: At,
+    pub(super) at: At,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -101,5 +101,12 @@ impl GetArgs {
 pub(super) async fn print_revision(at: &At, format: Format, history: &mut History) -> Result<(), Failure> {
     let revision = at.resolve(history).await?;
     history.check_revision(revision).await?;
-    print(&if format == Format::Json { json(&json!({"revision": revision}))? } else { format!("{revision}\n") })
+    print(&if format == Format::Json { json(&position(history, revision))? } else { format!("{revision}\n") })
+}
+
+fn position(history: &History, revision: Revision) -> serde_json::Value {
+    match history.agent_epoch {
+        Some(epoch) => json!({"revision": revision, "epoch": epoch}),
+        None => json!({"revision": revision}),
+    }
 }

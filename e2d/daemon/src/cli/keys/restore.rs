@@ -8,16 +8,18 @@ use super::KeysArgs;
 use super::live::Live;
 use super::output::{Rows, lease, with_key};
 use super::select::{RevisionFlag, Time};
+use crate::agent_store::scope::{EpochRef, Wanted};
 use crate::cli::code::Code;
 use crate::cli::exit::{Exit, Failure};
 use crate::cli::output::{Format, note, print};
 use crate::cli::progress::Progress;
 use crate::cli::rpc;
+use crate::cli::snapshot::EpochFlag;
 use crate::config::Site;
 use crate::proto::StoredKey;
 use clap::Args;
 use e2d_backup::database::Change;
-use e2d_core::base::id::Revision;
+use e2d_core::base::id::{Epoch, Revision};
 use e2d_etcd::client::VOLATILE_PREFIX;
 use e2d_history::key::{KeyRange, escape};
 use e2d_history::sort::{Sorted, Sorter};
@@ -49,9 +51,9 @@ pub(super) struct RestoreArgs {
     prefix: bool,
     /// Point in time to restore, such as '10m ago' or 2026-11-22T03:00:00Z
     #[arg(long, value_name = "TIME", required_unless_present = "revision")]
-    at: Option<Time>,
+    pub(super) at: Option<Time>,
     #[command(flatten)]
-    revision: RevisionFlag,
+    pub(super) revision: RevisionFlag,
     #[command(flatten)]
     policy: Policy,
     /// Apply the preview that was made at this revision of the cluster
@@ -60,12 +62,34 @@ pub(super) struct RestoreArgs {
     /// Select only the keys that are now as they were at this revision; the undo command uses it
     #[arg(long, value_name = "NUMBER", value_parser = clap::value_parser!(i64).range(1..))]
     matching_revision: Option<i64>,
+    /// Epoch of --matching-revision in an agent's backups [default: that of the restored point]
+    #[arg(long, value_name = "EPOCH", requires = "matching_revision")]
+    matching_epoch: Option<u64>,
     /// Allow keys under Kubernetes' /registry/, for which `control-plane undo` is safer
     #[arg(long)]
     force: bool,
     /// Write the keys
     #[arg(yes_flag())]
     yes: bool,
+}
+
+/// A revision, with its epoch if the backups are an agent's.
+#[derive(Clone, Copy)]
+struct Position {
+    epoch: Option<Epoch>,
+    revision: i64,
+}
+
+impl Position {
+    fn flags(self, prefix: &str) -> String {
+        let epoch = self.epoch.map(|epoch| format!(" --{prefix}epoch {epoch}")).unwrap_or_default();
+        format!("--{prefix}revision {}{epoch}", self.revision)
+    }
+
+    async fn history(self, site: &Site) -> Result<History, Failure> {
+        let flag = EpochFlag { epoch: self.epoch.map(EpochRef::Number) };
+        Ok(super::open(site, flag, Wanted::Latest).await?.0)
+    }
 }
 
 struct Plan {
@@ -84,23 +108,24 @@ impl RestoreArgs {
     pub(super) async fn run(&self, args: &KeysArgs, site: &Site, history: &mut History) -> Result<(), Failure> {
         let range = args.range(&self.key, self.prefix)?;
         self.check_not_kubernetes(&range.start)?;
-        let mut live = connect(args, site, history).await?;
+        let (mut live, live_epoch) = connect(args, site, history).await?;
         // Fail before the download if etcd refuses the caller.
         live.scan(&range, self.preview_revision).await?;
 
         let revision = self.revision.resolve(history, self.revision.or(self.at)?).await?;
         let mut past = history.state(revision, &range).await?;
-        let mut plan = self.plan(history, &mut live, &mut past, &range).await?;
+        let mut plan = self.plan(site, history, &mut live, &mut past, &range).await?;
+        let restored = Position { epoch: history.agent_epoch, revision: revision.0 };
+        let current = Position { epoch: history.agent_epoch.and(Some(live_epoch)), revision: plan.revision };
 
         // `plan.revision` is the cluster's revision before any write. An undo is a restore to that revision, limited to
         // the keys that are still as this restore left them.
         let has_writes = plan.actions.iter().any(|action| action.is_write());
-        let command = |revision, policy, matching| self.command(args, &range, revision, policy, matching);
+        let command = |point, policy, matching| self.command(args, &range, point, policy, matching);
         let undo_policy = Policy::undoing(|action| plan.actions.contains(&action));
-        let undo =
-            if has_writes && self.yes { Some(command(plan.revision, undo_policy, Some(revision.0))) } else { None };
+        let undo = if has_writes && self.yes { Some(command(current, undo_policy, Some(restored))) } else { None };
         let next = if has_writes && !self.yes {
-            let again = command(revision.0, self.policy, self.matching_revision);
+            let again = command(restored, self.policy, self.matching(history));
             Some(format!("{again} --preview-revision {} --yes", plan.revision))
         } else {
             None
@@ -110,9 +135,9 @@ impl RestoreArgs {
             // An undo reads the backups, so they must have the current values before those are replaced.
             let is_destructive = plan.actions.contains(&Action::Overwrite) || plan.actions.contains(&Action::Delete);
             if is_destructive {
-                wait_for_backup(site, plan.revision).await?;
+                wait_for_backup(site, current).await?;
             }
-            let again = command(revision.0, self.policy, self.matching_revision);
+            let again = command(restored, self.policy, self.matching(history));
             note(&format!("writing keys; if this is interrupted, continue with `{again}`, or undo it with `{undo}`"));
         }
 
@@ -157,6 +182,7 @@ impl RestoreArgs {
     /// `--force`.
     async fn plan(
         &self,
+        site: &Site,
         history: &mut History,
         live: &mut Live,
         past: &mut State,
@@ -164,10 +190,12 @@ impl RestoreArgs {
     ) -> Result<Plan, Failure> {
         // With --matching-revision, only keys that are now as they were at that revision qualify. This keeps an undo
         // from overwriting later writes.
-        let mut required = match self.matching_revision {
-            Some(revision) => Some(history.state(Revision(revision), range).await?),
+        let mut required = match self.matching(history) {
+            Some(point) => Some(point.history(site).await?.state(Revision(point.revision), range).await?),
             None => None,
         };
+
+        let has_unique_revisions = history.agent_epoch.is_none();
         let mut scan = live.scan(range, self.preview_revision).await?;
         // The steps may not fit into memory, so they go to a temporary file.
         let mut steps = Sorter::new(&history.scratch);
@@ -184,10 +212,14 @@ impl RestoreArgs {
                 continue;
             }
 
-            let Some(difference) = compare(live, past, put.as_ref(), current.as_ref()).await? else { continue };
+            let Some(difference) = compare(live, past, put.as_ref(), current.as_ref(), has_unique_revisions).await?
+            else {
+                continue;
+            };
             if let Some(required) = &mut required {
                 let put = required.take(&key)?;
-                let differs_from_required = compare(live, required, put.as_ref(), current.as_ref()).await?.is_some();
+                let differs_from_required =
+                    compare(live, required, put.as_ref(), current.as_ref(), has_unique_revisions).await?.is_some();
                 if differs_from_required {
                     continue;
                 }
@@ -211,6 +243,11 @@ impl RestoreArgs {
         Ok(Plan { steps: steps.finish().map_err(HistoryError::File)?, actions, revision: scan.revision() })
     }
 
+    fn matching(&self, history: &History) -> Option<Position> {
+        let epoch = self.matching_epoch.map(Epoch).or(history.agent_epoch);
+        self.matching_revision.map(|revision| Position { epoch, revision })
+    }
+
     fn check_not_kubernetes(&self, key: &[u8]) -> Result<(), Failure> {
         if self.force || !key.starts_with(KUBERNETES_PREFIX) {
             return Ok(());
@@ -224,9 +261,9 @@ impl RestoreArgs {
         &self,
         args: &KeysArgs,
         range: &KeyRange,
-        revision: i64,
+        point: Position,
         policy: Policy,
-        matching: Option<i64>,
+        matching: Option<Position>,
     ) -> String {
         let key = escape(&range.start);
         // A leading dash would be read as a flag.
@@ -235,8 +272,8 @@ impl RestoreArgs {
         let flags = [(key.contains('\\'), "--escaped"), (range.is_prefix, "--prefix"), (self.force, "--force")];
         words
             .extend(flags.into_iter().chain(policy.flags()).filter(|(is_set, _)| *is_set).map(|(_, flag)| flag.into()));
-        words.push(format!("--revision {revision}"));
-        words.extend(matching.map(|revision| format!("--matching-revision {revision}")));
+        words.push(point.flags(""));
+        words.extend(matching.map(|matching| matching.flags("matching-")));
         args.store.append_to(&words.join(" "))
     }
 
@@ -265,14 +302,14 @@ impl RestoreArgs {
     }
 }
 
-async fn connect(args: &KeysArgs, site: &Site, history: &History) -> Result<Live, Failure> {
+async fn connect(args: &KeysArgs, site: &Site, history: &History) -> Result<(Live, Epoch), Failure> {
     let socket = args.store.site.socket(site);
     let lineage = rpc::status(&socket).await?.lineage.unwrap_or_default();
     if lineage.id != history.lineage.to_string() {
         let message = format!("the backups belong to lineage {}, and this node does not", history.lineage);
         return Err(refused(message, "check --snapshot-url, --data-dir and `e2d status`"));
     }
-    Live::connect(&socket, site, lineage.cluster).await
+    Ok((Live::connect(&socket, site, lineage.cluster).await?, Epoch(lineage.epoch)))
 }
 
 /// Compares a key in `state` with its current version. Having no lease counts as equal to an expired one.
@@ -281,12 +318,13 @@ async fn compare(
     state: &mut State,
     put: Option<&Change>,
     current: Option<&StoredKey>,
+    has_unique_revisions: bool,
 ) -> Result<Option<Difference>, Failure> {
     Ok(match (put, current) {
         (None, None) => None,
         (None, Some(_)) => Some(Difference::Added),
         (Some(_), None) => Some(Difference::Deleted),
-        (Some(put), Some(current)) if put.revision == current.mod_revision => None,
+        (Some(put), Some(current)) if has_unique_revisions && put.revision == current.mod_revision => None,
         (Some(put), Some(current)) => {
             let has_same_lease =
                 put.lease == current.lease || (current.lease == 0 && !live.is_alive(put.lease).await?);
@@ -295,10 +333,11 @@ async fn compare(
     })
 }
 
-async fn wait_for_backup(site: &Site, revision: i64) -> Result<(), Failure> {
+async fn wait_for_backup(site: &Site, current: Position) -> Result<(), Failure> {
+    let revision = current.revision;
     let mut progress = Progress::start();
     loop {
-        match super::open(site).await?.check_revision(Revision(revision)).await {
+        match current.history(site).await?.check_revision(Revision(revision)).await {
             Err(HistoryError::NotCovered { .. }) => {}
             result => return Ok(result?),
         }

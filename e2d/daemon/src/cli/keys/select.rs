@@ -1,6 +1,7 @@
 //! The arguments that select keys and points in time.
 
 use super::KeysArgs;
+use crate::agent_store::scope::Wanted;
 use crate::cli::exit::Failure;
 use crate::cli::output::note;
 use crate::cli::time;
@@ -19,6 +20,15 @@ pub(super) enum Time {
     Timestamp(Timestamp),
     /// A revision. It requires `--revision`, because a number could also be meant as a year or as Unix time.
     Number(Revision),
+}
+
+impl From<Time> for Wanted {
+    fn from(time: Time) -> Self {
+        match time {
+            Time::Timestamp(time) => Self::Time(time),
+            Time::Number(revision) => Self::Revision(revision),
+        }
+    }
 }
 
 impl FromStr for Time {
@@ -51,6 +61,11 @@ impl RevisionFlag {
         }
     }
 
+    /// Like [`Self::or`], to select an epoch. The command itself reports a usage error.
+    pub(super) fn wanted(&self, time: Option<Time>) -> Wanted {
+        self.or(time).ok().flatten().map_or(Wanted::Latest, Wanted::from)
+    }
+
     /// Converts a TIME argument to a revision. The default is the latest backup.
     pub(super) async fn resolve(&self, history: &mut History, time: Option<Time>) -> Result<Revision, Failure> {
         let wanted = match time {
@@ -80,6 +95,10 @@ pub(super) struct At {
 }
 
 impl At {
+    pub(super) fn wanted(&self) -> Wanted {
+        self.revision.wanted(self.at)
+    }
+
     pub(super) async fn resolve(&self, history: &mut History) -> Result<Revision, Failure> {
         self.revision.resolve(history, self.revision.or(self.at)?).await
     }

@@ -17,7 +17,6 @@ use crate::config::Site;
 use crate::disk::RESTORED_DATABASE;
 use crate::restore::{Backup, RestoreBackupError, standalone_launch};
 use camino::{Utf8Path, Utf8PathBuf};
-use e2d_backup::catalogue::ListedSnapshot;
 use e2d_backup::delta::Packs;
 use e2d_backup::snapshot::FetchError;
 use e2d_core::observe::Policy;
@@ -98,7 +97,7 @@ pub(super) async fn restore(
     let daemon_status = rpc::status(&args.store.site.socket(site)).await.ok();
 
     // The copy starts at a higher revision than the backup, so that clients never see revisions go backwards (S9).
-    let bump = revision_bump(catalog, source.listed)?;
+    let bump = revision_bump(catalog, source)?;
     let bumped_revision = source.revision.0.saturating_add(i64::try_from(bump).unwrap_or(i64::MAX));
 
     let mut preview = Preview::new(args, catalog, &source, daemon_status.as_ref());
@@ -163,8 +162,13 @@ fn check_empty(directory: &Utf8Path, hint: &str) -> Result<InitialState, Failure
 }
 
 /// Returns the revision bump of a cluster restore: one step per epoch since the snapshot.
-fn revision_bump(catalog: &Catalog, source: &ListedSnapshot) -> Result<u64, Failure> {
-    let manifest = &source.archive.manifest;
+fn revision_bump(catalog: &Catalog, source: Source<'_>) -> Result<u64, Failure> {
+    // An agent's epochs can start at any revision.
+    if let Some(scope) = &catalog.scope {
+        return Ok(Policy::default().bump.saturating_add(scope.lead_over(source.revision)));
+    }
+
+    let manifest = &source.listed.archive.manifest;
     let lineage = catalog.lineage()?.filter(|lineage| lineage.lineage == manifest.lineage);
     let epochs = lineage.map_or(1, |lineage| lineage.epoch.next().0.saturating_sub(manifest.epoch.0)).max(1);
     Ok(Policy::default().bump.saturating_mul(epochs))

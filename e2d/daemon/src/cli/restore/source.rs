@@ -1,11 +1,14 @@
 //! Selects the snapshot and the target revision of a restore.
 
 use super::RestoreArgs;
+use crate::agent_store::scope::Wanted;
 use crate::cli::code::Code;
 use crate::cli::exit::Failure;
 use crate::cli::output::note;
-use crate::cli::snapshot::{Catalog, SnapshotRef, short_id, store_failure};
+use crate::cli::snapshot::{Catalog, EpochFlag, SnapshotRef, name_epoch, short_id, store_failure};
+use crate::config::Site;
 use e2d_backup::catalogue::{Contents, ListedSnapshot};
+use e2d_backup::choice::Trust;
 use e2d_backup::delta::{self, Chain, DeltaName, Stream};
 use e2d_backup::restorable;
 use e2d_backup::store::StoreError;
@@ -60,8 +63,11 @@ impl<'a> Source<'a> {
 
 impl RestoreArgs {
     pub(super) async fn source<'a>(&self, catalog: &'a Catalog) -> Result<Source<'a>, Failure> {
-        let selector = Selector { revision: self.revision, at: self.at, archive: self.archive.clone() };
-        selector.source(catalog).await
+        self.selector().source(catalog).await
+    }
+
+    pub(super) fn selector(&self) -> Selector {
+        Selector { revision: self.revision, at: self.at, archive: self.archive.clone() }
     }
 }
 
@@ -73,10 +79,30 @@ pub(in crate::cli) struct Selector {
 }
 
 impl Selector {
+    /// Opens the backup store. Of an agent's store, the catalog has only the epoch of this point.
+    pub(in crate::cli) async fn open(&self, site: &Site, epoch: EpochFlag) -> Result<Catalog, Failure> {
+        let mut catalog = Catalog::open(site).await?;
+        let wanted = match (self.revision, self.at, &self.archive) {
+            (Some(revision), ..) => Wanted::Revision(revision),
+            (_, Some(time), _) => Wanted::Time(time),
+            (_, _, Some(id @ SnapshotRef::Prefix(_))) => {
+                Wanted::SnapshotOf(catalog.find(id, Trust::Verified)?.snapshot().manifest.epoch)
+            }
+            _ => Wanted::Latest,
+        };
+
+        catalog.narrow(epoch, wanted).await?;
+        Ok(catalog)
+    }
+
     /// Resolves `--revision`, `--at` or the snapshot argument to a snapshot, and the revision to reach with its deltas.
     ///
     /// A snapshot ID is restored without deltas. The default is the latest verified snapshot with all its deltas.
     pub(in crate::cli) async fn source<'a>(&self, catalog: &'a Catalog) -> Result<Source<'a>, Failure> {
+        self.resolve(catalog).await.map_err(|failure| name_epoch(failure, catalog.scope.as_ref()))
+    }
+
+    async fn resolve<'a>(&self, catalog: &'a Catalog) -> Result<Source<'a>, Failure> {
         match (self.revision, self.at, &self.archive) {
             (Some(wanted), ..) => {
                 let listed = self.newest(catalog, |listed| listed.revision() <= wanted)?;

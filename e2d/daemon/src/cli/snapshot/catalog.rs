@@ -1,7 +1,8 @@
 //! Reads the backup store's catalog and resolves snapshot references, without the daemon.
 
-use super::SnapshotRef;
 use super::progress::ProgressStore;
+use super::{EpochFlag, SnapshotRef};
+use crate::agent_store::scope::{self, Scope, Wanted};
 use crate::cli::code::{Code, CoreCode, RunCode};
 use crate::cli::exit::{Exit, Failure};
 use crate::cli::output::note;
@@ -32,6 +33,8 @@ pub(in crate::cli) struct Catalog {
     /// The master keys.
     pub(in crate::cli) keys: Keys,
     pub(in crate::cli) contents: Contents,
+    /// The epoch that an agent's store has been narrowed to.
+    pub(in crate::cli) scope: Option<Scope>,
     lineage: Result<Option<Lineage>, DecodeError>,
 }
 
@@ -140,7 +143,19 @@ impl Catalog {
             Some(found) => Lineage::decode(&found.bytes).map(|(lineage, _)| Some(lineage)),
             None => Ok(None),
         };
-        Ok(Self { store: Arc::new(ProgressStore::new(store)), keys, contents, lineage })
+        Ok(Self { store: Arc::new(ProgressStore::new(store)), keys, contents, scope: None, lineage })
+    }
+
+    /// Hides all epochs of an agent's store but the selected one.
+    pub(in crate::cli) async fn narrow(&mut self, flag: EpochFlag, wanted: Wanted) -> Result<(), Failure> {
+        // With a damaged lineage object, only a snapshot ID can select a backup.
+        let Ok(lineage) = &mut self.lineage else { return Ok(()) };
+
+        self.scope = scope::narrow((&*self.store, &self.keys), &mut self.contents, lineage, flag.epoch, wanted).await?;
+        if let Some(scope) = &self.scope {
+            flag.report(scope);
+        }
+        Ok(())
     }
 
     /// Returns the lineage object, if the store has one.
@@ -310,8 +325,13 @@ mod tests {
     #[test]
     fn truncated_list_reports_the_skipped_snapshots() {
         let contents = Contents { left_out: 7, ..Contents::default() };
-        let catalog =
-            Catalog { store: Arc::new(MemoryStore::new()), keys: Keys::default(), contents, lineage: Ok(None) };
+        let catalog = Catalog {
+            store: Arc::new(MemoryStore::new()),
+            keys: Keys::default(),
+            contents,
+            scope: None,
+            lineage: Ok(None),
+        };
         let list = |format| list::list(&catalog, format).ok().unwrap();
         assert!(list(Format::Table).contains("skipped: 7 older snapshots"));
         let rows: serde_json::Value = serde_json::from_str(&list(Format::Json)).unwrap();
@@ -331,8 +351,13 @@ mod tests {
             unread: None,
         };
         let contents = Contents { archives: all.iter().map(listed).collect(), ..Contents::default() };
-        let catalog =
-            Catalog { store: Arc::new(MemoryStore::new()), keys: Keys::default(), contents, lineage: Ok(None) };
+        let catalog = Catalog {
+            store: Arc::new(MemoryStore::new()),
+            keys: Keys::default(),
+            contents,
+            scope: None,
+            lineage: Ok(None),
+        };
         let Err(Failure::Other { complaints, .. }) = catalog.find(&SnapshotRef::Prefix(String::new()), Trust::Verified)
         else {
             panic!("one was taken")

@@ -53,6 +53,10 @@ impl ExportPoint {
         self.revision.is_some() || self.at.is_some()
     }
 
+    pub(super) fn selector(&self, snapshot: &SnapshotRef) -> Selector {
+        Selector { revision: self.revision, at: self.at, archive: Some(snapshot.clone()) }
+    }
+
     async fn source<'a>(&self, catalog: &'a Catalog, snapshot: &SnapshotRef) -> Result<Source<'a>, Failure> {
         let uses_deltas = self.with_deltas || self.is_explicit();
         if !uses_deltas {
@@ -61,10 +65,7 @@ impl ExportPoint {
         }
 
         match snapshot {
-            SnapshotRef::Newest => {
-                let selector = Selector { revision: self.revision, at: self.at, archive: None };
-                selector.source(catalog).await
-            }
+            SnapshotRef::Newest => self.selector(snapshot).source(catalog).await,
             SnapshotRef::Prefix(_) if self.is_explicit() => {
                 let message = "--revision and --at choose the snapshot, and cannot be used with a snapshot ID";
                 Err(Failure::Usage(Root::command().error(ErrorKind::ArgumentConflict, message)))
@@ -105,6 +106,10 @@ pub(super) async fn export(
     let mut report = serde_json::json!({
         "id": stored.id, "revision": revision, "snapshot_revision": source.listed.revision(), "latest_revision": latest,
     });
+    if let Some(scope) = &catalog.scope {
+        report["epoch"] = scope.epoch.0.into();
+    }
+
     let destination = if is_url {
         let object = to_url(catalog, source, to.as_str(), site).await?;
         report["object"] = object.as_str().into();
@@ -120,7 +125,9 @@ pub(super) async fn export(
     let omits_changes_by_default = latest > revision && !point.is_explicit();
     if omits_changes_by_default {
         let next = if is_url { to.to_string() } else { format!("{to}.latest") };
-        let command = format!("e2d snapshot export --with-deltas --to={}", shlex::try_quote(&next).unwrap_or_default());
+        let epoch = catalog.scope.as_ref().map(|scope| format!(" --epoch {}", scope.epoch)).unwrap_or_default();
+        let command =
+            format!("e2d snapshot export --with-deltas{epoch} --to={}", shlex::try_quote(&next).unwrap_or_default());
         note(&format!(
             "warning: the export leaves out the changes after revision {revision}, and the backups reach revision \
              {latest}; to include them, run `{}`",

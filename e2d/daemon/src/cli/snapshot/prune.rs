@@ -1,12 +1,14 @@
 //! `e2d snapshot prune`: deletes backups that are outside the retention policy.
 
 use super::catalog::{Catalog, store_failure};
+use super::delete_epoch::{self, DeleteEpoch};
 use crate::cli::code::{Code, CoreCode};
 use crate::cli::exit::{Exit, Failure};
 use crate::cli::output::{Format, json, print};
 use crate::config::Site;
 use e2d_backup::retention;
 use e2d_backup::store::StoreError;
+use e2d_core::base::id::Epoch;
 use serde::Serialize;
 
 #[derive(Debug, thiserror::Error)]
@@ -36,7 +38,13 @@ struct Preview {
 /// set.
 ///
 /// With neither `yes` nor `dry_run`, fails after the list if there is anything to delete.
-pub(super) async fn prune(site: &Site, yes: bool, dry_run: bool, format: Format) -> Result<(), Failure> {
+pub(super) async fn prune(
+    site: &Site,
+    delete: DeleteEpoch,
+    yes: bool,
+    dry_run: bool,
+    format: Format,
+) -> Result<(), Failure> {
     let catalog = Catalog::open(site).await?;
     let Some(lineage) = catalog.lineage()? else {
         let hint = "check --snapshot-url; `e2d snapshot list` shows the store's contents";
@@ -46,11 +54,24 @@ pub(super) async fn prune(site: &Site, yes: bool, dry_run: bool, format: Format)
 
     let now = jiff::Timestamp::now();
     let hint = "retry; pruning is safe to repeat";
-    let expired = retention::find(&*catalog.store, &catalog.contents, lineage, now, &site.keep).await;
+    let whole_epoch = delete.delete_epoch.map(Epoch);
+    let expired = match whole_epoch {
+        Some(epoch) => {
+            delete_epoch::check(&catalog, lineage, epoch)?;
+            delete_epoch::find(&catalog, epoch).await
+        }
+        None => retention::find(&*catalog.store, &catalog.contents, lineage, now, &site.keep).await,
+    };
     let expired = expired.map_err(|error| store_failure(error, PruneError::Find, hint))?;
+
     if yes {
         let deleted = retention::delete(&catalog.store, &expired, lineage).await;
         deleted.map_err(|error| store_failure(error, PruneError::Delete, hint))?;
+
+        if let Some(epoch) = whole_epoch {
+            let deleted = delete_epoch::delete_packs_and_keys(&*catalog.store, epoch).await;
+            deleted.map_err(|error| store_failure(error, PruneError::Delete, hint))?;
+        }
     }
 
     let names = |names: &[e2d_backup::snapshot::SnapshotName]| names.iter().map(ToString::to_string).collect();

@@ -1,0 +1,219 @@
+//! Narrows a reader's view of an agent's store to one epoch.
+//!
+//! Readers assume that a revision identifies one state. In an agent's store, that holds only within an epoch.
+
+use super::{has_lease, infer_lineage, key};
+use e2d_backup::catalogue::{Contents, DeltaRange, ListedSnapshot};
+use e2d_backup::delta::{self, Chain};
+use e2d_backup::keys::Keys;
+use e2d_backup::lineage as object;
+use e2d_backup::snapshot::Outcome;
+use e2d_backup::store::{Store, StoreError};
+use e2d_core::base::id::{Epoch, Revision};
+use e2d_core::state::lineage::Lineage;
+use jiff::Timestamp;
+use std::collections::BTreeSet;
+use std::fmt;
+use std::str::FromStr;
+
+/// The value of `--epoch`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum EpochRef {
+    Latest,
+    Number(Epoch),
+}
+
+impl FromStr for EpochRef {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        match text.parse() {
+            Ok(number @ 1..) => Ok(Self::Number(Epoch(number))),
+            _ if text == "latest" => Ok(Self::Latest),
+            _ => Err("expected `latest`, or an epoch from `e2d snapshot list`"),
+        }
+    }
+}
+
+/// What a command is to read. It selects the epoch, unless `--epoch` does.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Wanted {
+    Latest,
+    Time(Timestamp),
+    Revision(Revision),
+    SnapshotOf(Epoch),
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Epochs(pub(crate) BTreeSet<Epoch>);
+
+impl fmt::Display for Epochs {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let numbers: Vec<String> = self.0.iter().map(ToString::to_string).collect();
+        write!(f, "{} {}", if numbers.len() == 1 { "epoch" } else { "epochs" }, numbers.join(", "))
+    }
+}
+
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum ScopeError {
+    #[error("revision {0} is in {1}, which are separate histories")]
+    AmbiguousRevision(Revision, Epochs),
+    #[error("{0:.0} may be in {1}, because a clock was set back")]
+    AmbiguousTime(Timestamp, Epochs),
+    #[error("epoch {0} has no readable snapshot; the store has {1}")]
+    NoSnapshot(Epoch, Epochs),
+    #[error("--epoch NUMBER applies only to the backups of `e2d agent`")]
+    NotAnAgent,
+    #[error("cannot read the backup store")]
+    Store(#[from] StoreError),
+}
+
+/// The epoch that is being read.
+#[derive(Clone, Debug)]
+pub(crate) struct Scope {
+    pub(crate) epoch: Epoch,
+    pub(crate) has_ended: bool,
+    pub(crate) others: Epochs,
+    /// The highest known revision of any epoch, which a restore must exceed (S9).
+    highest: Revision,
+}
+
+impl Scope {
+    /// Returns how far any epoch has gone beyond a revision.
+    pub(crate) fn lead_over(&self, revision: Revision) -> u64 {
+        self.highest.0.saturating_sub(revision.0).max(0).unsigned_abs()
+    }
+}
+
+/// Makes `contents` and `lineage` look like those of a store that has only the selected epoch. Returns `None` for a
+/// store of `e2d run`, which needs no change.
+pub(crate) async fn narrow(
+    (store, keys): (&dyn Store, &Keys),
+    contents: &mut Contents,
+    lineage: &mut Option<Lineage>,
+    flag: Option<EpochRef>,
+    wanted: Wanted,
+) -> Result<Option<Scope>, ScopeError> {
+    if lineage.is_none() && (has_lease(store).await? || is_guarded_replica(store).await?) {
+        *lineage = infer_lineage(contents);
+    }
+    let Some(lineage) = lineage.as_mut().filter(|lineage| lineage.is_agent()) else {
+        return if matches!(flag, Some(EpochRef::Number(_))) { Err(ScopeError::NotAnAgent) } else { Ok(None) };
+    };
+
+    let own: Vec<&ListedSnapshot> =
+        contents.archives.iter().filter(|listed| listed.archive.manifest.lineage == lineage.lineage).collect();
+    let epoch = match (flag, wanted) {
+        (Some(EpochRef::Number(epoch)), _) | (None, Wanted::SnapshotOf(epoch)) => epoch,
+        (Some(EpochRef::Latest), _) | (None, Wanted::Latest) => lineage.epoch,
+        (None, Wanted::Time(time)) => {
+            let taken: Vec<_> =
+                own.iter().map(|listed| (listed.stream().epoch, listed.archive.manifest.created_at)).collect();
+            epoch_at(&taken, time)?.unwrap_or(lineage.epoch)
+        }
+        (None, Wanted::Revision(revision)) => epoch_of(store, keys, &own, revision).await?.unwrap_or(lineage.epoch),
+    };
+
+    let others = Epochs(own.iter().map(|listed| listed.stream().epoch).filter(|other| *other != epoch).collect());
+    match own.iter().find(|listed| listed.stream().epoch == epoch) {
+        Some(listed) => lineage.claim.adopted = Some(listed.stream().cluster),
+        // The reader reports why it has no snapshot at all.
+        None if own.is_empty() => {}
+        None => return Err(ScopeError::NoSnapshot(epoch, others)),
+    }
+    let highest = own.iter().map(|listed| contents.reachable_revision(listed)).max().unwrap_or_default();
+    let scope = Scope { epoch, has_ended: epoch < lineage.epoch, others, highest };
+
+    lineage.epoch = epoch;
+    contents.archives.retain(|listed| listed.stream().epoch == epoch);
+    contents.damaged.retain(|damaged| damaged.name.epoch == epoch);
+    contents.unreadable.retain(|unreadable| unreadable.name.epoch == epoch);
+    contents.incomplete.retain(|name| name.epoch == epoch);
+    follow_deltas(store, keys, contents).await?;
+    Ok(Some(scope))
+}
+
+/// Returns whether a store without a lineage object is an agent's replica, which has a placeholder under that key.
+async fn is_guarded_replica(store: &dyn Store) -> Result<bool, StoreError> {
+    let has_key = store.get(&key(object::KEY)?, object::MAX_BYTES).await?.is_some();
+    Ok(has_key && object::read(store).await?.is_none())
+}
+
+/// Returns the last epoch with a snapshot up to `time`, or else the first epoch.
+fn epoch_at(snapshots: &[(Epoch, Timestamp)], time: Timestamp) -> Result<Option<Epoch>, ScopeError> {
+    let last_begun = snapshots.iter().filter(|(_, taken)| *taken <= time).map(|(epoch, _)| *epoch).max();
+    let first_unfinished = snapshots.iter().filter(|(_, taken)| *taken > time).map(|(epoch, _)| *epoch).min();
+
+    match (last_begun, first_unfinished) {
+        (Some(begun), Some(unfinished)) if unfinished < begun => {
+            Err(ScopeError::AmbiguousTime(time, Epochs([unfinished, begun].into())))
+        }
+        _ => Ok(last_begun.or(first_unfinished)),
+    }
+}
+
+/// Returns the only epoch whose backups span a revision.
+async fn epoch_of(
+    store: &dyn Store,
+    keys: &Keys,
+    snapshots: &[&ListedSnapshot],
+    revision: Revision,
+) -> Result<Option<Epoch>, ScopeError> {
+    let begun = snapshots.iter().filter(|listed| oldest_revision(listed) <= revision);
+    let streams: BTreeSet<_> = begun.map(|listed| listed.stream()).collect();
+    let previous = Revision(revision.0 - 1);
+
+    let mut spanning = BTreeSet::new();
+    for stream in streams {
+        let has_later_snapshot =
+            snapshots.iter().any(|listed| listed.stream() == stream && listed.revision() >= revision);
+        if has_later_snapshot || !delta::list_between(store, keys, stream, previous, previous).await?.is_empty() {
+            spanning.insert(stream.epoch);
+        }
+    }
+
+    if spanning.len() > 1 {
+        return Err(ScopeError::AmbiguousRevision(revision, Epochs(spanning)));
+    }
+    Ok(spanning.pop_first())
+}
+
+/// A snapshot has etcd's history since its last compaction.
+fn oldest_revision(listed: &ListedSnapshot) -> Revision {
+    match listed.verified.as_ref().map(|check| &check.outcome) {
+        Some(Outcome::Sound(database)) => database.compact_revision,
+        _ => listed.revision(),
+    }
+}
+
+/// Finds how far the epoch's deltas reach. The catalogue does that only for the latest epochs, and only on request.
+async fn follow_deltas(store: &dyn Store, keys: &Keys, contents: &mut Contents) -> Result<(), StoreError> {
+    let base = contents.archives.iter().max_by_key(|listed| (listed.verified.is_some(), listed.revision()));
+    let Some(base) = base else { return Ok(()) };
+    let stream = base.stream();
+    if contents.ways.is_empty() || contents.ways.contains_key(&stream) {
+        return Ok(());
+    }
+
+    let from = base.revision();
+    let names = delta::list_usable(store, keys, stream, from).await?;
+    let Chain { segments, reaches } = Chain::find(names.into_keys().collect(), from, Revision(i64::MAX));
+    contents.ways.insert(stream, DeltaRange { from, reaches, written_at: segments.last().map(|last| last.written_at) });
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_time_selects_its_epoch_unless_the_clocks_overlap() {
+        let second = |number| Timestamp::from_second(number).unwrap();
+        let snapshots = [(1, 10), (2, 20), (2, 50), (3, 40)].map(|(epoch, taken)| (Epoch(epoch), second(taken)));
+
+        for (time, epoch) in [(5, 1), (19, 1), (20, 2), (50, 3)] {
+            assert_eq!(epoch_at(&snapshots, second(time)).unwrap(), Some(Epoch(epoch)), "{time}");
+        }
+        assert!(matches!(epoch_at(&snapshots, second(45)), Err(ScopeError::AmbiguousTime(..))));
+    }
+}

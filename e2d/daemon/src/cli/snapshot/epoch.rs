@@ -1,0 +1,59 @@
+//! `--epoch`: selects one of the separate histories in an agent's backup store.
+
+use super::store_failure;
+use crate::agent_store::scope::{EpochRef, Scope, ScopeError};
+use crate::cli::code::Code;
+use crate::cli::exit::{Exit, Failure};
+use crate::cli::output::note;
+use clap::Args;
+
+#[derive(Clone, Copy, Debug, Default, Args)]
+pub(in crate::cli) struct EpochFlag {
+    /// Epoch of an agent's backups, or `latest` [default: that of the time or revision, or else the latest]
+    #[arg(long, value_name = "EPOCH", global = true)]
+    pub(in crate::cli) epoch: Option<EpochRef>,
+}
+
+impl EpochFlag {
+    /// Says which epoch was chosen for the operator, if there was a choice.
+    pub(super) fn report(self, scope: &Scope) {
+        let Scope { epoch, others, .. } = scope;
+        match self.epoch {
+            None if scope.has_ended => note(&format!(
+                "reading epoch {epoch}, which has ended; it lacks whatever etcd did after its last backup"
+            )),
+            None if !others.0.is_empty() => {
+                note(&format!("reading epoch {epoch}, the latest; the store also has {others}, for --epoch"));
+            }
+            _ => {}
+        }
+    }
+}
+
+/// Adds the epoch to the hint of a failure, because the revisions that it names may be in others too.
+pub(in crate::cli) fn name_epoch(mut failure: Failure, scope: Option<&Scope>) -> Failure {
+    if let Some(Scope { epoch, others, .. }) = scope
+        && !others.0.is_empty()
+        && let Failure::Other { complaints, .. } = &mut failure
+    {
+        for hint in complaints.iter_mut().filter_map(|complaint| complaint.hint.as_mut()) {
+            *hint = format!("{hint}; this is `--epoch {epoch}`, and the store also has {others}");
+        }
+    }
+    failure
+}
+
+impl From<ScopeError> for Failure {
+    fn from(error: ScopeError) -> Self {
+        let choose = "choose one with --epoch; `e2d snapshot list` shows their times";
+        match error {
+            ScopeError::AmbiguousRevision(..) => Self::failed_with_hint(error, choose).reason(Code::RevisionAmbiguous),
+            ScopeError::AmbiguousTime(..) => Self::failed_with_hint(error, choose).reason(Code::RestoreTimeAmbiguous),
+            ScopeError::NoSnapshot(..) => Self::failed_with_hint(error, choose).reason(Code::EpochUnavailable),
+            ScopeError::NotAnAgent => {
+                Self::with_hint(Exit::Usage, error, "omit --epoch").reason(Code::EpochUnavailable)
+            }
+            ScopeError::Store(cause) => store_failure(cause, ScopeError::Store, "check --snapshot-url, and retry"),
+        }
+    }
+}
