@@ -145,6 +145,8 @@ pub(crate) struct E2dCli {
     flags: Vec<String>,
     environment: BTreeMap<String, String>,
     socket: Option<Utf8PathBuf>,
+    /// The `--epoch` of all commands that exchange revisions.
+    epoch: Option<String>,
     /// Replaces `e2d` in the commands that e2d's errors suggest.
     command: fn(&str) -> String,
     /// The task and the directory of a forwarded admin socket. Dropping them removes the socket.
@@ -158,6 +160,7 @@ impl E2dCli {
             flags: vec![format!("--snapshot-url={store_url}")],
             environment: BTreeMap::new(),
             socket: None,
+            epoch: None,
             command,
             forwarding: None,
         }
@@ -170,9 +173,16 @@ impl E2dCli {
             flags: Vec::new(),
             environment,
             socket: None,
+            epoch: None,
             command: |verb| format!("e2d {verb}"),
             forwarding: None,
         })
+    }
+
+    /// Keeps to one epoch of an agent's backups, by default the latest. Another one may have the same revisions.
+    pub(crate) fn with_epoch(mut self, epoch: Option<&str>) -> Self {
+        self.epoch = Some(epoch.unwrap_or("latest").to_owned());
+        self
     }
 
     pub(super) fn with_kms_key(mut self, arn: &str, region: &str) -> Self {
@@ -308,6 +318,10 @@ impl E2dCli {
     fn spawn(&self, arguments: &[&str]) -> Result<Child> {
         let mut command = Command::new(&self.binary);
         command.args(arguments).args(&self.flags).arg("--output=json").stdin(Stdio::null()).kill_on_drop(true);
+        if let (Some(epoch), ["keys" | "restore", ..]) = (&self.epoch, arguments) {
+            command.args(["--epoch", epoch]);
+        }
+
         // The operator's settings may be for another cluster.
         for (name, _) in std::env::vars_os().filter(|(name, _)| name.as_encoded_bytes().starts_with(b"E2D_")) {
             command.env_remove(name);

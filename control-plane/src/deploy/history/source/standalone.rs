@@ -1,4 +1,4 @@
-//! A cluster without a cluster file: any Kubernetes whose etcd is run by e2d.
+//! A cluster without a cluster file: any Kubernetes whose etcd is run or backed up by e2d.
 
 use super::{controller, invalid_settings, shell_command};
 use crate::deploy::backups::E2dCli;
@@ -37,6 +37,9 @@ pub(crate) struct Settings {
     /// Backup store [default: that of e2d]
     #[arg(long, value_name = "URL")]
     snapshot_url: Option<String>,
+    /// Earlier epoch of an agent's backups, for `history` and `browse` [default: the latest]
+    #[arg(long, value_name = "EPOCH")]
+    epoch: Option<String>,
     /// File that the API server gets as --encryption-provider-config
     #[arg(long, value_name = "FILE")]
     encryption_config: Option<Utf8PathBuf>,
@@ -52,6 +55,7 @@ impl Settings {
             ("--e2d-config", self.e2d_config.as_deref().map(Utf8Path::as_str)),
             ("--e2d-data-dir", self.e2d_data_dir.as_deref().map(Utf8Path::as_str)),
             ("--snapshot-url", self.snapshot_url.as_deref()),
+            ("--epoch", self.epoch.as_deref()),
             ("--encryption-config", self.encryption_config.as_deref().map(Utf8Path::as_str)),
             ("--etcd-prefix", self.etcd_prefix.as_deref()),
         ]);
@@ -135,10 +139,16 @@ impl Standalone {
     }
 
     pub(super) fn e2d(&self) -> Result<E2dCli> {
-        E2dCli::with_environment(self.environment.clone())
+        Ok(E2dCli::with_environment(self.environment.clone())?.with_epoch(self.settings.epoch.as_deref()))
     }
 
     pub(super) async fn connect(&self) -> Result<E2dCli> {
+        if self.settings.epoch.as_ref().is_some_and(|epoch| epoch != "latest") {
+            let message = "undo works only in the latest epoch, whose revisions are those of the running etcd";
+            let hint = "omit --epoch, or copy the objects out of `control-plane browse` with that --epoch";
+            return Err(invalid_settings(message.to_owned(), hint));
+        }
+
         let e2d = self.e2d()?.with_data_dir(&self.data_dir()?);
         let socket = e2d.socket()?;
         match e2d_etcd::socket::connect(&socket).await {
