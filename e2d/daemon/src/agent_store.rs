@@ -14,6 +14,11 @@ pub(crate) use error::AgentStoreError;
 
 use e2d_backup::store::{InvalidKeyError, Key, Object, Prefix, Store, StoreError};
 
+/// Why `e2d run` refuses an agent's store, and what to do instead.
+pub(crate) const AGENT_STORE: &str = "it has the backups of `e2d agent`, which `e2d run` cannot continue";
+pub(crate) const AGENT_STORE_HINT: &str =
+    "set --snapshot-url to an empty store; to start from the agent's backups, also pass them as --restore-from";
+
 const LEASE_KEY: &str = "writer";
 const MAX_LEASE_BYTES: usize = 256 * 1024;
 

@@ -60,6 +60,8 @@ pub(crate) struct StorePoll {
     pub(crate) omitted_snapshots: u32,
     /// The lineage object's owner mark; empty without that object.
     pub(crate) owner: String,
+    /// Whether `e2d agent` writes this store.
+    pub(crate) is_agent_store: bool,
     /// The highest revision that the stored epoch is known to have backed up.
     pub(crate) last_written: Revision,
     /// The version of a truncated lineage object, which `view` lacks.
@@ -176,6 +178,7 @@ struct Listing {
     contents: Contents,
     auth: Option<AuthRecord>,
     is_replica: bool,
+    is_agent_store: bool,
     last_written: Revision,
     replica_in_use: Option<Result<bool, String>>,
 }
@@ -262,7 +265,7 @@ async fn poll_once(poller: &mut Poller, ttl: Duration) -> Result<StorePoll, Stor
         Some(cached) => cached,
         None => list(poller, version, stored_lineage).await.map_err(|error| classify_error(&error))?,
     };
-    let Listing { contents, auth: auth_record, is_replica, last_written, replica_in_use, .. } =
+    let Listing { contents, auth: auth_record, is_replica, is_agent_store, last_written, replica_in_use, .. } =
         &*poller.listing.insert(listing);
     if *is_replica {
         let store = poller.reader.store().describe();
@@ -313,6 +316,7 @@ async fn poll_once(poller: &mut Poller, ttl: Duration) -> Result<StorePoll, Stor
         drilled,
         omitted_snapshots: omitted,
         owner,
+        is_agent_store: *is_agent_store,
         last_written: *last_written,
         truncated_lineage,
         replica_in_use: replica_in_use.clone(),
@@ -338,6 +342,7 @@ async fn list(
         contents,
         auth: None,
         is_replica: false,
+        is_agent_store: lineage.is_some_and(Lineage::is_agent),
         last_written: Revision(0),
         replica_in_use: None,
     };
@@ -353,6 +358,7 @@ async fn list(
     poller.compares_replica = false;
     // A replica keeps the lineage object under another name, which `read_copy` reads.
     listing.is_replica = lineage::read_copy(store).await?.is_some();
+    listing.is_agent_store = !listing.contents.archives.is_empty() && crate::agent_store::has_lease(store).await?;
 
     // Backups in the replica rule out an empty bootstrap (S2). With `--restore-from`, it is ruled out anyway.
     let is_empty = listing.contents.archives.is_empty() && listing.contents.others() == OtherBackups::Nothing;

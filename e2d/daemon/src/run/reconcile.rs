@@ -22,6 +22,7 @@ use super::event::Event;
 use super::gossip::{self, GossipHandle};
 use super::observe::{self, Observers};
 use super::signals::Signals;
+use crate::agent_store;
 use crate::code::Code;
 use crate::disk::files::StateFiles;
 use crate::engine::health::BackupHealth;
@@ -82,6 +83,7 @@ impl RefusedRunError {
             Refusal::ForeignStore(what) if what.contains(poller::IS_REPLICA) => {
                 "nothing was changed; pass the replica as --restore-from, and set --snapshot-url to an empty store"
             }
+            Refusal::ForeignStore(what) if what == agent_store::AGENT_STORE => agent_store::AGENT_STORE_HINT,
             Refusal::ForeignStore(_) => {
                 "nothing was changed; give this cluster its own --snapshot-url, or pass --lineage to take over the lineage of a cluster whose machines and keys are all lost"
             }

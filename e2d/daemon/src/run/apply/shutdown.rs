@@ -186,7 +186,12 @@ async fn read_lineage(store: &dyn Store) -> Result<Option<Lineage>, Cause> {
     let object =
         timeout(READ_TIMEOUT, lineage::read(store)).await.map_err(|_| "reading the backup store timed out")??;
     let Some(object) = object.filter(|object| !lineage::is_truncated(&object.bytes)) else { return Ok(None) };
-    Ok(Some(Lineage::decode(&object.bytes)?.0))
+
+    let (stored, _) = Lineage::decode(&object.bytes)?;
+    if stored.is_agent() {
+        return Err("the backup store belongs to `e2d agent`".into());
+    }
+    Ok(Some(stored))
 }
 
 fn report_loss(world: &World, restorable: Option<Revision>, local: Revision, error: &str) {

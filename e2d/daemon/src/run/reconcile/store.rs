@@ -1,6 +1,7 @@
 //! Handles polls of the backup store.
 
 use super::Reconciler;
+use crate::agent_store::AGENT_STORE;
 use crate::engine::poller::StorePoll;
 use crate::engine::progress;
 use crate::run::owner::{OwnerKey, foreign_owner_error, owner_key};
@@ -29,6 +30,10 @@ impl Reconciler {
         };
 
         let trusted = poll.and_then(|mut poll| {
+            if poll.is_agent_store {
+                return Err(StorePollError::ForeignOwner(AGENT_STORE.to_owned()));
+            }
+
             let Some((lineage, _)) = &poll.view.lineage else { return Ok(poll) };
             let signed_with = owner_key(&self.context.keyring(), lineage, &poll.owner);
             if !is_trusted(signed_with, lineage) {
