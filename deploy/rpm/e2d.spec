@@ -44,15 +44,17 @@ running) systemctl reload e2d.service ;;
 start) systemctl kill --kill-who=main --signal=USR2 e2d.service ;;
 esac || echo 'e2d was not reloaded and still runs the old version; run: systemctl reload e2d' >&2
 
+systemctl try-restart e2d-agent.service || echo 'the agent did not restart; run: systemctl status e2d-agent' >&2
+
 %preun
 # The argument is the number of versions that remain installed.
 set -e
 [ "$1" = 0 ] || exit 0
 
 if [ -d /run/systemd/system ]; then
-    systemctl stop e2d.service
+    systemctl stop e2d.service e2d-agent.service
 fi
-systemctl --no-reload disable e2d.service
+systemctl --no-reload disable e2d.service e2d-agent.service
 
 %postun
 # Data, configuration, keys and users are kept: they may be the only copy.
@@ -64,6 +66,7 @@ fi
 %defattr(-,root,root,-)
 /usr/bin/e2d
 /usr/lib/systemd/system/e2d.service
+/usr/lib/systemd/system/e2d-agent.service
 /usr/lib/sysusers.d/e2d.conf
 /usr/share/bash-completion/completions/e2d
 /usr/share/doc/e2d

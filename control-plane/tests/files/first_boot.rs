@@ -34,9 +34,10 @@ fn every_package_format_has_every_unit() {
     project.run("installer . --package .", 0);
     let script = r#"set -x; tar xf package.tar
         for unit in $(cd "$repo/deploy/systemd" && ls *.service *.timer *.d/*); do
-            cmp "$repo/deploy/systemd/$unit" usr/lib/systemd/system/$unit
+            # The machines of a stack have no use for the agent.
+            [ $unit = e2d-agent.service ] || cmp "$repo/deploy/systemd/$unit" usr/lib/systemd/system/$unit
             grep -F "\"$unit\"" "$repo/xtask/src/package/stage.rs"
-            if grep WantedBy usr/lib/systemd/system/$unit; then grep -F $unit "$repo"/deploy/debian/*/prerm; fi
+            if grep WantedBy "$repo/deploy/systemd/$unit"; then grep -F $unit "$repo"/deploy/debian/*/prerm; fi
         done"#;
     project.check(&format!("repo='{REPOSITORY}'; {script}"), 0);
 }

@@ -30,7 +30,7 @@ pub(super) struct Product {
 
 pub(super) const E2D: Product = Product {
     name: "e2d",
-    units: &["e2d.service"],
+    units: &["e2d.service", "e2d-agent.service"],
     files: &[("e2d.sysusers", "lib/sysusers.d/e2d.conf")],
     notices: &["runtime.txt"],
 };

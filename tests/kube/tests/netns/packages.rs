@@ -152,8 +152,10 @@ fn debian_package_serves_backs_up_restores_and_upgrades() -> Result<()> {
     let machine = bare_machine("deb")?;
     let run = |script: &str| shell(&machine, &format!("PATH=$PATH:/usr/lib/e2d/etcd; {script}"));
     follow_guide(&machine, DEBIAN_PACKAGES)?;
-    let state = run("systemctl show --property=ActiveState,UnitFileState --value e2d")?;
-    ensure!(state == "inactive\ndisabled", "{state}");
+    for unit in ["e2d", "e2d-agent"] {
+        let state = run(&format!("systemctl show --property=ActiveState,UnitFileState --value {unit}"))?;
+        ensure!(state == "inactive\ndisabled", "{unit}: {state}");
+    }
     run("ls /usr/share/man/man1/e2d-run.1.gz /usr/share/bash-completion/completions/e2d")?;
 
     follow_guide(&machine, START_SERVICE)?;
