@@ -80,6 +80,7 @@ pub(crate) enum Part {
     Kubernetes135,
     #[value(name = "kubernetes-1.34")]
     Kubernetes134,
+    Kubeadm,
     Conformance,
     Machine,
     Vm,
@@ -220,6 +221,7 @@ pub(crate) fn install(workspace: &Workspace, part: Part) -> Result<Installed> {
         Part::Etcd37 => etcd::install_built(workspace, EtcdVersion::V3_7),
         Part::Kubernetes => kubernetes::install(workspace, "kubernetes"),
         Part::KubernetesPrebuilt => kubernetes::install_prebuilt(workspace),
+        Part::Kubeadm => kubernetes::install_kubeadm(workspace),
         Part::Kubernetes137 => kubernetes::install(workspace, "kubernetes-1.37"),
         Part::Kubernetes135 => kubernetes::install(workspace, "kubernetes-1.35"),
         Part::Kubernetes134 => kubernetes::install(workspace, "kubernetes-1.34"),

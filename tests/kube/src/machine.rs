@@ -41,6 +41,20 @@ impl Machine {
         Self::boot(Scratch::new(test)?, &Arc::new(Network::new(1)?), 1, &[])
     }
 
+    /// Starts a machine that can run Pods. It has `binaries` in `/usr/bin`, and none of this repository's units.
+    pub fn start_node(test: &str, network: &Arc<Network>, number: u8, binaries: &[Utf8PathBuf]) -> Result<Self> {
+        let mut mounts = Vec::new();
+        for binary in binaries {
+            let name = binary.file_name().context("the binary has no file name")?;
+            mounts.push(format!("{binary}:/usr/bin/{name}"));
+        }
+
+        let machine = Self::boot(Scratch::new(test)?, network, number, &mounts)?;
+        machine.write("/etc/cni/net.d/10-pods.conflist", CNI_CONFIG)?;
+        machine.run("sh", &["-c", PREPARE])?;
+        Ok(machine)
+    }
+
     /// Starts a machine with the binaries and units of a controller.
     fn start(test: &str, network: &Arc<Network>, number: u8) -> Result<Self> {
         let (parts, scratch) = (Parts::locate()?, Scratch::new(test)?);

@@ -4,6 +4,7 @@ use super::{Installed, Part, conda, golang};
 use crate::program::read;
 use crate::workspace::Workspace;
 use anyhow::{Context, Result};
+use camino::Utf8PathBuf;
 use std::process::Command;
 
 /// Each binary and its Go package.
@@ -40,11 +41,30 @@ const USAGE: &str = "control-plane local up --bin-dir PATH";
 pub(super) fn install_prebuilt(workspace: &Workspace) -> Result<Installed> {
     let name = "kubernetes-prebuilt";
     let path = workspace.parts().join(name);
-    let packages = ["server", "node", "client"].map(|package| format!("kubernetes-{package}={PREBUILT}"));
-    if !conda::install(&path, &packages, &BINARIES.map(|(program, _)| program)) {
+    if !conda::install(&path, &conda_packages(), &BINARIES.map(|(program, _)| program)) {
         return install(workspace, "kubernetes");
     }
     Ok(Installed { name: name.into(), version: PREBUILT.into(), path: path.into(), usage: USAGE })
+}
+
+/// Installs kubeadm with the components of its own version: conda-forge's binaries, or else a source build.
+pub(super) fn install_kubeadm(workspace: &Workspace) -> Result<Installed> {
+    let name = "kubeadm";
+    let path = workspace.parts().join(name);
+    let mut binaries = BINARIES.to_vec();
+    binaries.push((name, "k8s.io/kubernetes/cmd/kubeadm"));
+
+    let programs: Vec<_> = binaries.iter().map(|(program, _)| *program).collect();
+    if !conda::install(&path, &conda_packages(), &programs) {
+        build_release(path.clone(), PREBUILT, &binaries)?;
+    }
+
+    let usage = "called by tests, in systemd-nspawn";
+    Ok(Installed { name: name.into(), version: PREBUILT.into(), path: path.into(), usage })
+}
+
+fn conda_packages() -> [String; 3] {
+    ["server", "node", "client"].map(|package| format!("kubernetes-{package}={PREBUILT}"))
 }
 
 /// Builds the version that is pinned in `tests/parts/NAME`.
@@ -63,7 +83,12 @@ pub(crate) fn install_conformance_for(workspace: &Workspace, version: &str) -> R
         return install_conformance(workspace);
     }
     let name = format!("conformance-{version}");
-    let (dir, binaries) = (workspace.parts().join(&name), &CONFORMANCE[..2]);
+    let path = build_release(workspace.parts().join(&name), version, &CONFORMANCE[..2])?;
+    Ok(Installed { name, version: version.into(), path: path.into(), usage: CONFORMANCE_USAGE })
+}
+
+/// Builds binaries of a release that `tests/parts` does not pin, and returns their directory.
+fn build_release(dir: Utf8PathBuf, version: &str, binaries: &[(&str, &str)]) -> Result<Utf8PathBuf> {
     let source = dir.join("module");
     fs_err::create_dir_all(&source)?;
     golang::build_if_stale(&source, version, || {
@@ -75,8 +100,8 @@ pub(crate) fn install_conformance_for(workspace: &Workspace, version: &str) -> R
         read(Command::new("go").args(["list", "-mod=mod", "-deps", "-test"]).args(packages).current_dir(&source))
             .map(drop)
     })?;
-    let path = golang::build_from(&source, dir, binaries, &version_ldflags(version))?;
-    Ok(Installed { name, version: version.into(), path: path.into(), usage: CONFORMANCE_USAGE })
+
+    golang::build_from(&source, dir, binaries, &version_ldflags(version))
 }
 
 /// Returns a `go.mod` that requires a Kubernetes release. `upstream` is the release's own, which refers to its staging

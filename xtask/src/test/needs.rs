@@ -31,6 +31,8 @@ const IN_PLACE: Tests = ("e2d", "in_place_restore_matches_etcdutl|opens_in_the_s
 const SERVING: Tests = ("e2d-tests-stack::netns", "serving::");
 const STOCK: Tests = ("e2d-tests-stack::netns", "stock::|kernel::");
 const UNINSTALL: Tests = ("e2d-tests-kube::", "undoes_helm_uninstall");
+const KUBEADM: Tests = ("e2d-tests-kube::agent", "netns::");
+const CHART: Tests = ("e2d-tests-kube::agent", "");
 const WORKLOADS: Tests = ("e2d-tests-kube::", "workloads::");
 
 const NEEDS: &[(Need, &[Tests])] = &[
@@ -97,6 +99,7 @@ const NEEDS: &[(Need, &[Tests])] = &[
     (
         Need::Part(Part::Versitygw),
         &[
+            KUBEADM,
             AGENT,
             STACK,
             ("::", "versitygw"),
@@ -135,11 +138,13 @@ const NEEDS: &[(Need, &[Tests])] = &[
     (
         Need::Part(Part::Machine),
         &[
+            KUBEADM,
             LIFECYCLE,
             ("e2d-tests-kube::", "machines::|rollouts::|runbooks::|workloads::|packages::|components::host::"),
         ],
     ),
     (Need::Part(Part::Kubernetes137), &[SERVING, STOCK]),
+    (Need::Part(Part::Kubeadm), &[KUBEADM]),
     (Need::Part(Part::Images), &[STOCK]),
     (Need::Part(Part::Vm), &[("e2d-tests-stack::netns", "kernel::")]),
     (Need::Part(Part::Dnsmasq), &[STOCK]),
@@ -153,7 +158,7 @@ const NEEDS: &[(Need, &[Tests])] = &[
         &[("e2d-tests-etcd::netns", "status_page::|previous_release|previous_e2d_release")],
     ),
     (Need::Part(Part::ReleasedPackages), &[("e2d-tests-kube::", "released_packages_upgrade")]),
-    (Need::Part(Part::Helm), &[ADDONS, UNINSTALL, ("e2d-tests-kube::", "each_kind_of_undo")]),
+    (Need::Part(Part::Helm), &[ADDONS, CHART, UNINSTALL, ("e2d-tests-kube::", "each_kind_of_undo")]),
     (Need::Part(Part::SealedSecrets), &[UNINSTALL]),
     (Need::Part(Part::Chromium), &[("e2d-tests-etcd::netns", "status_page::")]),
     (Need::Part(Part::Prometheus), &[("e2d-tests-etcd::netns", "monitoring::slow::")]),
@@ -161,7 +166,11 @@ const NEEDS: &[(Need, &[Tests])] = &[
     (Need::Part(Part::IamSimulate), &[LIFECYCLE, ("e2d-tests-stack::templates", "slow::permissions::")]),
     (
         Need::Packages,
-        &[("e2d-tests-kube::", "packages::"), ("e2d-tests-stack::netns", "etcd_template::|workstation_image::")],
+        &[
+            KUBEADM,
+            ("e2d-tests-kube::", "packages::"),
+            ("e2d-tests-stack::netns", "etcd_template::|workstation_image::"),
+        ],
     ),
 ];
 

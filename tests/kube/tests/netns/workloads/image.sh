@@ -21,7 +21,7 @@ tar --create --xattrs --file layer.tar --directory layer .
 digest=$(openssl dgst -sha256 -r layer.tar | cut -d ' ' -f 1)
 cat >config.json <<END
 {"architecture": "$(dpkg --print-architecture)", "os": "linux",
- "config": {"Entrypoint": ["$binary"], "Env": ["PATH=/usr/sbin"]},
+ "config": {"Entrypoint": ["$binary"], "Env": ["PATH=/usr/local/bin:/usr/sbin"]},
  "rootfs": {"type": "layers", "diff_ids": ["sha256:$digest"]}}
 END
 cat >manifest.json <<END

@@ -1,0 +1,6 @@
+//! Deploys `e2d agent`: its Helm chart, its systemd unit, and the runbook for kubeadm.
+
+mod chart;
+mod netns;
+
+const DEPLOY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../deploy");

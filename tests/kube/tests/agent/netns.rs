@@ -1,0 +1,4 @@
+//! The agent on real kubeadm control planes. Requires root.
+
+mod cluster;
+mod slow;

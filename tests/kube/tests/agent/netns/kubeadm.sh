@@ -1,0 +1,103 @@
+#!/bin/sh
+# Usage: kubeadm.sh NUMBER
+# Makes the machine at 10.77.0.NUMBER a control plane node: the first with `kubeadm init`, the others with `kubeadm join`.
+# There is no CoreDNS, and no kube-proxy, which would set the host's conntrack limits.
+set -eu
+number=$1
+version=$(kubeadm version --output short)
+token=abcdef.0123456789abcdef
+certificate_key=$(printf %064d 1)
+
+# The kubelet insists on these sysctls, which have no namespace. Show it files instead of the host's values.
+for setting in vm/overcommit_memory=1 vm/panic_on_oom=0 kernel/panic=10 kernel/panic_on_oops=1 \
+    kernel/keys/root_maxkeys=1000000 kernel/keys/root_maxbytes=25000000; do
+    file=$(mktemp)
+    echo "${setting#*=}" >"$file"
+    mount --bind "$file" "/proc/sys/${setting%=*}"
+done
+echo 1 >/proc/sys/net/ipv4/ip_forward
+echo "10.77.0.$number n$number" >>/etc/hosts
+
+mkdir -p /etc/containerd /etc/kubernetes/encryption
+cat >/etc/containerd/config.toml <<END
+version = 3
+[plugins."io.containerd.cri.v1.images".pinned_images]
+sandbox = "registry.k8s.io/pause:3.10"
+[plugins."io.containerd.cri.v1.runtime"]
+restrict_oom_score_adj = true
+[plugins."io.containerd.cri.v1.runtime".containerd.runtimes.runc.options]
+SystemdCgroup = true
+END
+systemctl restart containerd
+
+ctr --namespace k8s.io images import /root/e2d.oci.tar
+for name in etcd kube-apiserver kube-controller-manager kube-scheduler; do
+    sh /root/image.sh $name <"/usr/bin/$name"
+    ctr --namespace k8s.io images tag "localhost/$name:test" "localhost/$name:$version"
+done
+
+# What the kubelet and kubeadm packages install.
+cat >/etc/systemd/system/kubelet.service <<'END'
+[Service]
+EnvironmentFile=-/var/lib/kubelet/kubeadm-flags.env
+ExecStart=/usr/bin/kubelet --bootstrap-kubeconfig=/etc/kubernetes/bootstrap-kubelet.conf \
+    --kubeconfig=/etc/kubernetes/kubelet.conf --config=/var/lib/kubelet/config.yaml $KUBELET_KUBEADM_ARGS
+Restart=always
+RestartSec=10
+END
+systemctl daemon-reload
+
+cat >/etc/kubernetes/encryption/config.yaml <<END
+apiVersion: apiserver.config.k8s.io/v1
+kind: EncryptionConfiguration
+resources:
+  - resources: [secrets]
+    providers:
+      - aescbc: {keys: [{name: key1, secret: "$(printf %032d 1 | base64)"}]}
+      - identity: {}
+END
+
+# The machine has neither the kernel's configuration nor its modules to verify.
+node="{name: n$number, imagePullPolicy: Never, ignorePreflightErrors: [SystemVerification]}"
+
+if [ "$number" != 1 ]; then
+    cat >/root/kubeadm.yaml <<END
+apiVersion: kubeadm.k8s.io/v1beta4
+kind: JoinConfiguration
+nodeRegistration: $node
+controlPlane: {certificateKey: "$certificate_key"}
+discovery:
+  bootstrapToken: {apiServerEndpoint: "10.77.0.1:6443", token: $token, unsafeSkipCAVerification: true}
+END
+    exec kubeadm join --config /root/kubeadm.yaml
+fi
+
+cat >/root/kubeadm.yaml <<END
+apiVersion: kubeadm.k8s.io/v1beta4
+kind: InitConfiguration
+nodeRegistration: $node
+bootstrapTokens: [{token: $token}]
+certificateKey: "$certificate_key"
+---
+apiVersion: kubeadm.k8s.io/v1beta4
+kind: ClusterConfiguration
+kubernetesVersion: $version
+imageRepository: localhost
+controlPlaneEndpoint: 10.77.0.1:6443
+dns: {disabled: true}
+proxy: {disabled: true}
+etcd:
+  local:
+    imageTag: test
+    extraArgs: [{name: unsafe-no-fsync, value: "true"}]
+apiServer:
+  extraArgs: [{name: encryption-provider-config, value: /etc/kubernetes/encryption/config.yaml}]
+  extraVolumes: [{name: encryption, hostPath: /etc/kubernetes/encryption, mountPath: /etc/kubernetes/encryption}]
+---
+apiVersion: kubelet.config.k8s.io/v1beta1
+kind: KubeletConfiguration
+failCgroupV1: false
+failSwapOn: false
+protectKernelDefaults: true
+END
+exec kubeadm init --config /root/kubeadm.yaml --upload-certs
