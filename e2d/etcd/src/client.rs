@@ -8,6 +8,7 @@ mod changes;
 mod channel;
 mod error;
 mod keys;
+mod pinned;
 mod session;
 mod snapshot;
 mod upgrade;
