@@ -3,9 +3,10 @@
 //! Precedence is flags, then `E2D_*` environment variables, then `--config FILE`, then defaults. [`keys`] declares
 //! every key. [`parse`] validates the [`RawConfig`] input, and [`DraftConfig::resolve_host`] adds this host's address. Each [`ConfigError`]
 //! names the key, its source and its value, and has a hint (S22). Unsupported settings are rejected, never ignored.
-//! This module opens no ports, and no file but the configuration file.
+//! This module opens no ports, and no file but the configuration file and kubeadm's manifests.
 
 pub mod address;
+pub(crate) mod agent;
 pub mod bytes;
 pub mod discovery;
 pub mod duration;
@@ -26,12 +27,13 @@ pub mod store;
 mod suspicious;
 pub mod value;
 
+pub(crate) use agent::AgentConfig;
 pub use error::{ConfigError, InvalidConfigError, Origin, ValueError, Warning};
 pub use file::{ConfigFile, MAX_SIZE_BYTES};
 pub use network::{GossipKeys, KeyPair, Keys, MetricsTransport, Network, Security};
 pub use raw::RawConfig;
-pub(crate) use resolve::replica;
 pub use resolve::{DraftConfig, client_access, parse, site};
+pub(crate) use resolve::{parse_agent, replica};
 pub use route::{RouteError, default_route_address};
 pub(crate) use secondary::{Replica, RestoreFrom, RestorePoint, StoreAccess};
 

@@ -71,7 +71,7 @@ impl ConfigFile {
             let text = name.get_ref().as_ref();
             // Lazy, because finding the line number is linear in the file size.
             let origin = || self.origin(name.span());
-            match keys::all().find(|key| key.name == text && key.places == Sources::All) {
+            match keys::known().find(|key| key.name == text && key.places == Sources::All) {
                 Some(key) => entries.push(Entry { key, origin: origin(), values: values(key, value) }),
                 None if problems.len() >= MAX_UNKNOWN_KEYS => {}
                 None => problems.push(ConfigError::UnknownKey {
@@ -145,7 +145,7 @@ fn unknown_hint(text: &str) -> String {
     if let Some(key) = keys::all().find(|key| key.name == text) {
         return format!("{} cannot be set in the file; pass --{}", key.name, key.name);
     }
-    let candidates = keys::all().filter(|key| key.places == Sources::All).map(|key| key.name);
+    let candidates = keys::known().filter(|key| key.places == Sources::All).map(|key| key.name);
     match spelling::nearest(text, candidates) {
         Some(near) => format!("did you mean {near}?"),
         None => "use the flag names from `e2d run --help`, without the leading `--` and without sections".into(),

@@ -3,6 +3,7 @@
 //! Flags, environment variables, file keys, the reference page, the sample file and the man pages are generated from
 //! these declarations. Go e2d's names and defaults are kept unless they were unsafe.
 
+pub(crate) mod agent;
 mod cluster;
 mod etcd;
 mod log;
@@ -36,7 +37,7 @@ macro_rules! table {
 }
 use table;
 
-/// Returns every key, in the order of the reference page.
+/// Returns every key of `e2d run`, in the order of the reference page.
 pub fn all() -> impl Iterator<Item = &'static Decl> {
     [
         node::TABLE,
@@ -52,6 +53,11 @@ pub fn all() -> impl Iterator<Item = &'static Decl> {
     .into_iter()
     .flatten()
     .copied()
+}
+
+/// Returns the keys of both daemons. Client commands accept the configuration of either.
+pub(super) fn known() -> impl Iterator<Item = &'static Decl> {
+    all().chain(agent::own())
 }
 
 /// The keys that have no effect. Setting one is an error, unless the value matches e2d's fixed behaviour.

@@ -4,7 +4,7 @@
 //! because environment files often contain `E2D_X=`. An unknown `E2D_*` variable is only a warning, so that a node
 //! still starts after an upgrade or a rollback.
 
-use super::error::{ConfigError, Origin, ValueError, Warning};
+use super::error::{ConfigError, InvalidConfigError, Origin, ValueError, Warning};
 use super::file::{ConfigFile, Entry};
 use super::key::{Decl, Key, Shape};
 use super::keys;
@@ -21,6 +21,8 @@ const PREFIX: &str = "E2D_";
 pub struct RawConfig {
     flags: Vec<(String, OsString)>,
     variables: Vec<(OsString, OsString)>,
+    /// The `ETCDCTL_*` variables, which only the agent reads.
+    etcdctl: Vec<(OsString, OsString)>,
     file: Option<ConfigFile>,
     aws_warnings: Vec<Warning>,
 }
@@ -39,7 +41,10 @@ impl RawConfig {
             environment.into_iter().partition(|(name, value)| ours(name) && !value.is_empty());
         variables.sort();
         let aws_warnings = others.iter().filter_map(|(name, value)| suspicious::aws_variable(name, value)).collect();
-        Self { flags: flags.into_iter().collect(), variables, file: None, aws_warnings }
+
+        let mut etcdctl = others;
+        etcdctl.retain(|(name, value)| name.as_encoded_bytes().starts_with(b"ETCDCTL_") && !value.is_empty());
+        Self { flags: flags.into_iter().collect(), variables, etcdctl, file: None, aws_warnings }
     }
 
     /// Adds a configuration file.
@@ -95,8 +100,10 @@ impl RawConfig {
     pub(crate) fn suspicious_values(&self) -> Vec<Warning> {
         let (entries, _) = self.entries().unwrap_or_default();
         let mut warnings = Vec::new();
-        for key in keys::all() {
-            let values = self.raw_values(key, &entries).ok().flatten().unwrap_or_default();
+        for key in keys::known() {
+            let mut values = self.raw_values(key, &entries).ok().flatten().unwrap_or_default();
+            // Every command prints these warnings, and etcdctl's variables may not be meant for e2d.
+            values.retain(|(_, origin)| !matches!(origin, Origin::Variable(name) if !name.starts_with(PREFIX)));
             warnings.extend(values.iter().filter_map(|(text, origin)| suspicious::setting(key, text, origin)));
         }
         warnings.extend_from_slice(&self.aws_warnings);
@@ -105,7 +112,7 @@ impl RawConfig {
 
     /// Returns a warning for each `E2D_*` variable that matches no key.
     pub(super) fn unknown_variables(&self) -> Vec<Warning> {
-        let known: Vec<String> = keys::all().flat_map(Decl::variables).collect();
+        let known: Vec<String> = keys::known().flat_map(Decl::variables).collect();
         let names = self.variables.iter().map(|(name, _)| name.to_string_lossy());
         names
             .filter(|name| !known.iter().any(|variable| variable == name))
@@ -120,6 +127,40 @@ impl RawConfig {
                 },
             })
             .collect()
+    }
+
+    /// Returns a warning for each `ETCDCTL_*` variable that would change how etcdctl connects, but not the agent.
+    pub(super) fn ignored_etcdctl_variables(&self) -> Vec<Warning> {
+        const PREFIXES: [&str; 4] = ["ETCDCTL_INSECURE", "ETCDCTL_DISCOVERY", "ETCDCTL_KEEPALIVE", "ETCDCTL_AUTH"];
+        let hint = "unset it; `e2d agent --help` lists the supported variables";
+
+        let names = self.etcdctl.iter().map(|(name, _)| name.to_string_lossy());
+        let ignored = names.filter(|name| PREFIXES.iter().any(|prefix| name.starts_with(prefix)));
+        ignored.map(|name| Warning { message: format!("variable {name} is ignored"), hint: hint.into() }).collect()
+    }
+
+    /// Treats keys that only the command `owner` has as unknown: an error in the file, and a warning as a variable.
+    pub(crate) fn check_unused(
+        &self,
+        unused: impl Iterator<Item = &'static Decl>,
+        owner: &str,
+    ) -> Result<Vec<Warning>, InvalidConfigError> {
+        let (entries, _) = self.entries()?;
+        let hint = || format!("remove it; only `{owner}` has this setting");
+
+        let mut problems = Vec::new();
+        let mut warnings = Vec::new();
+        for key in unused {
+            if let Some(entry) = entries.iter().find(|entry| entry.key.name == key.name) {
+                let name = format!("{:?}", key.name);
+                problems.push(ConfigError::UnknownKey { name, origin: entry.origin.clone(), hint: hint() });
+            }
+            for name in key.variables().filter(|name| self.variables.iter().any(|(set, _)| set == name.as_str())) {
+                warnings.push(Warning { message: format!("variable {name} is ignored"), hint: hint() });
+            }
+        }
+
+        if problems.is_empty() { Ok(warnings) } else { Err(InvalidConfigError { problems }) }
     }
 
     fn flag_or_variable_values(&self, key: &'static Decl) -> Result<Option<RawValues>, ConfigError> {
@@ -137,6 +178,14 @@ impl RawConfig {
                 found.push((text(key, value, Origin::Variable(name.clone()))?, Origin::Variable(name)));
             }
         }
+
+        if found.is_empty()
+            && let Some(name) = keys::agent::etcdctl_variable(key)
+            && let Some((_, value)) = self.etcdctl.iter().find(|(variable, _)| variable == name.as_str())
+        {
+            found.push((text(key, value, Origin::Variable(name.clone()))?, Origin::Variable(name)));
+        }
+
         if found.is_empty() { Ok(None) } else { check_conflicts(key, found).map(|values| Some(split(key, &values))) }
     }
 }

@@ -2,9 +2,12 @@
 //!
 //! [`parse`] is pure. [`DraftConfig::resolve_host`] adds the host's own address. Each reports all errors that it finds together.
 
+mod agent;
 mod reader;
 mod secondary;
 mod sections;
+
+pub(crate) use agent::parse_agent;
 
 use super::address::Listen;
 use super::error::{ConfigError, InvalidConfigError, Origin, Warning};
