@@ -20,27 +20,32 @@ const MAX_FILE_BYTES: u64 = 4096;
 
 /// Reads the password files. Errors never quote their content.
 pub(crate) fn passwords(auth: &EtcdAuth) -> Result<Vec<Credentials>, String> {
-    let load = |path: &Utf8Path| {
-        let file = std::fs::File::open(path)?;
-        if file.metadata()?.mode() & 0o004 != 0 {
-            return Err(io::Error::other(
-                "the file is world-readable; run `chmod o-r` on it (in a Pod, set `defaultMode: 0440` and `fsGroup`)",
-            ));
-        }
-        let mut bytes = Zeroizing::new(Vec::new());
-        file.take(MAX_FILE_BYTES).read_to_end(&mut bytes)?;
-        let password = password(&bytes).ok_or_else(|| io::Error::other("expected one line of UTF-8 text"))?;
-        // Surrounding spaces may or may not be part of the password, so try it both untrimmed and trimmed.
-        let candidates = std::iter::once(password).chain(Some(password.trim()).filter(|trimmed| *trimmed != password));
-        Ok(candidates
-            .map(|password| Credentials { user: auth.user.clone(), password: password.into() })
-            .collect::<Vec<_>>())
-    };
     let mut all = Vec::new();
     for path in &auth.password_files {
-        all.extend(load(path).map_err(|error| format!("cannot use --etcd-password-file {path}: {error}"))?);
+        all.extend(
+            read_password(&auth.user, path)
+                .map_err(|error| format!("cannot use --etcd-password-file {path}: {error}"))?,
+        );
     }
     Ok(all)
+}
+
+/// Reads one password file, and returns the credentials to try.
+pub(crate) fn read_password(user: &str, path: &Utf8Path) -> io::Result<Vec<Credentials>> {
+    let file = std::fs::File::open(path)?;
+    if file.metadata()?.mode() & 0o004 != 0 {
+        return Err(io::Error::other(
+            "the file is world-readable; run `chmod o-r` on it (in a Pod, set `defaultMode: 0440` and `fsGroup`)",
+        ));
+    }
+
+    let mut bytes = Zeroizing::new(Vec::new());
+    file.take(MAX_FILE_BYTES).read_to_end(&mut bytes)?;
+    let password = password(&bytes).ok_or_else(|| io::Error::other("expected one line of UTF-8 text"))?;
+
+    // Surrounding spaces may or may not be part of the password, so try it both untrimmed and trimmed.
+    let candidates = std::iter::once(password).chain(Some(password.trim()).filter(|trimmed| *trimmed != password));
+    Ok(candidates.map(|password| Credentials { user: user.to_owned(), password: password.into() }).collect::<Vec<_>>())
 }
 
 /// Returns the file's only non-blank line, without a BOM, or `None` if there is not exactly one.

@@ -255,7 +255,7 @@ pub(crate) fn validities(path: &Utf8Path) -> Vec<Validity> {
     certificates.map(|report| report.certificate.validity).collect()
 }
 
-fn expiry(kind: &str, path: &Utf8Path, Validity { not_before, not_after }: Validity) -> Certificate {
+pub(crate) fn expiry(kind: &str, path: &Utf8Path, Validity { not_before, not_after }: Validity) -> Certificate {
     Certificate {
         kind: kind.to_owned(),
         path: camino::absolute_utf8(path).unwrap_or_else(|_| path.to_owned()).into_string(),

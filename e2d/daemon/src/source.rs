@@ -1,0 +1,116 @@
+//! The agent's connection to the etcd that it backs up. Nothing here writes to etcd.
+//!
+//! A restore restarts etcd, and can leave its IDs and term unchanged. A [`Connection`] therefore never reconnects: all
+//! that is read through it is one history, and [`continuity`] checks once whether that history continues the backups.
+//!
+//! Limitation: a gRPC proxy hides restarts. A TCP load balancer does not.
+
+mod agreement;
+pub(crate) mod continuity;
+mod error;
+mod member;
+mod transport;
+
+pub(crate) use error::SourceError;
+pub(crate) use transport::certificates;
+
+use crate::code::Code;
+use crate::config::agent::SourceConfig;
+use e2d_core::base::id::ClusterId;
+use e2d_etcd::client::{Client, Consistency, Status};
+use futures_util::future::join_all;
+use member::Member;
+use std::sync::atomic::{AtomicI64, Ordering};
+use std::sync::{Arc, OnceLock};
+use tokio_util::task::AbortOnDropHandle;
+
+/// One TCP connection to one etcd process. Clones share it.
+#[derive(Clone)]
+pub(crate) struct Connection(Arc<Shared>);
+
+struct Shared {
+    member: Member,
+    highest_revision: AtomicI64,
+    /// Set once the other endpoints contradict this member.
+    disagreement: Arc<OnceLock<SourceError>>,
+    _monitor: AbortOnDropHandle<()>,
+}
+
+pub(crate) struct Observation {
+    /// Its revision includes every write that was acknowledged before the observation began.
+    pub(crate) status: Status,
+    pub(crate) members: Vec<e2d_etcd::client::Member>,
+}
+
+/// Tries all endpoints once, and keeps the first that has a quorum and agrees with most others.
+pub(crate) async fn connect(config: &SourceConfig) -> Result<Connection, SourceError> {
+    let mut members = Vec::new();
+    let mut errors = Vec::new();
+    for opened in join_all(config.endpoints.iter().map(|endpoint| Member::open(config, endpoint))).await {
+        match opened {
+            Ok(member) => members.push(member),
+            Err(error) => errors.push(error),
+        }
+    }
+    agreement::check_cluster_ids(&members)?;
+
+    let survey = agreement::Survey::of(members).await;
+    let chosen = survey.choose()?;
+    errors.extend(survey.errors);
+    let Some(member) = chosen else { return Err(SourceError::of_all(&errors)) };
+
+    for error in errors.iter().filter(|error| error.is_permanent()) {
+        tracing::warn!(%error, hint = error.hint(), reason = %error.code(), "skipping an unusable endpoint");
+    }
+
+    let disagreement = Arc::new(OnceLock::new());
+    let monitor =
+        tokio::spawn(agreement::monitor(config.clone(), member.clone(), survey.members, disagreement.clone()));
+    Ok(Connection(Arc::new(Shared {
+        member,
+        highest_revision: AtomicI64::new(0),
+        disagreement,
+        _monitor: AbortOnDropHandle::new(monitor),
+    })))
+}
+
+impl Connection {
+    /// Returns the client, which renews its auth token by itself.
+    pub(crate) fn client(&self) -> &Client {
+        &self.0.member.client
+    }
+
+    pub(crate) fn endpoint(&self) -> &str {
+        &self.0.member.endpoint
+    }
+
+    pub(crate) fn cluster(&self) -> ClusterId {
+        self.0.member.status.cluster
+    }
+
+    /// Confirms that the member has a quorum, which its watch does not show. After an error, drop the connection.
+    pub(crate) async fn observe(&self) -> Result<Observation, SourceError> {
+        let Shared { member, highest_revision, disagreement, .. } = &*self.0;
+        if let Some(error) = disagreement.get() {
+            return Err(error.clone());
+        }
+
+        let endpoint = self.endpoint();
+        let before = highest_revision.load(Ordering::Relaxed);
+        let revision = member.confirm().await?;
+        if revision.0 < before {
+            let message = format!("the revision of {endpoint} went back from {before} to {revision}");
+            return Err(SourceError::new(Code::SourceMembersDisagree, message));
+        }
+        highest_revision.fetch_max(revision.0, Ordering::Relaxed);
+
+        let status = member.retry(|| member.client.status()).await?;
+        if status.member != member.status.member || status.cluster != member.status.cluster {
+            let message = format!("{endpoint} answers as several members, so it is a gRPC proxy");
+            return Err(SourceError::new(Code::SourceUnsupported, message));
+        }
+
+        let members = member.retry(|| member.client.members(Consistency::Local)).await?;
+        Ok(Observation { status, members })
+    }
+}
