@@ -2,6 +2,7 @@
 //!
 //! The messages in `proto/admin.proto` are the only external view of a node. The CLI renders them as text or JSON.
 
+mod agent_keys;
 mod client;
 mod decisions;
 mod keys;
@@ -14,11 +15,13 @@ mod session;
 pub(crate) mod tcp;
 mod upgrade;
 
+pub(crate) use agent_keys::AgentKeys;
 pub(crate) use client::connect_keys;
 pub use client::{AdminCallError, connect, connect_without_call_timeout};
 pub(crate) use relay::Responder;
 pub use relay::Target;
 pub use revision::RevisionProbe;
+pub(crate) use server::serve_agent;
 pub use server::{ServeError, serve};
 pub use service::{AdminService, reason};
 pub use session::GossipSession;

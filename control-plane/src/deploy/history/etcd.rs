@@ -142,6 +142,13 @@ fn failed(status: &Status) -> anyhow::Error {
         let error = Code::UndoRefused.error("the controllers' e2d is too old for an undo");
         return error.hint("upgrade it with `control-plane up` and `control-plane roll`").into();
     }
+
+    let is_read_only = status.metadata().get("e2d-reason").is_some_and(|reason| reason == "WritesNotAllowed");
+    if is_read_only {
+        let error = Code::UndoRefused.error(status.message().to_owned());
+        return error.hint("restart the agent with --allow-writes, and run the command again").into();
+    }
+
     let error = Code::UndoIncomplete.error(format!("a request to e2d failed: {}", status.message()));
     error.hint("run the command again to finish").exit(Exit::TryAgain).into()
 }

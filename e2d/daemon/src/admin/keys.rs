@@ -1,9 +1,10 @@
 //! Implements the `Keys` service, through which an operator restores keys (S8).
 //!
-//! It is separate from `Admin`, so the gossip relay cannot reach it. It connects to etcd with the caller's credentials.
+//! It is separate from `Admin`, so the gossip relay cannot reach it. It connects to etcd with the caller's credentials,
+//! except in an agent.
 
-use super::Target;
 use super::service::{AdminService, Caller, invalid, with_reason};
+use super::{AgentKeys, Target};
 use crate::code::Code;
 use crate::proto::key_write::Operation;
 use crate::proto::keys_server::{Keys, KeysServer};
@@ -32,13 +33,17 @@ type Check = fn(Request<()>) -> Result<Request<()>, Status>;
 
 pub(super) struct KeysService {
     admin: AdminService,
+    agent: Option<AgentKeys>,
     /// The last login: a digest of its [`KeyAccess`], its time and its connection.
     login: Mutex<Option<(Digest, Instant, Client)>>,
 }
 
 /// Returns the service. It checks the caller before it reads a request's body.
-pub(super) fn server(admin: AdminService) -> InterceptedService<KeysServer<KeysService>, Check> {
-    let server = KeysServer::new(KeysService { admin, login: Mutex::default() });
+pub(super) fn server(
+    admin: AdminService,
+    agent: Option<AgentKeys>,
+) -> InterceptedService<KeysServer<KeysService>, Check> {
+    let server = KeysServer::new(KeysService { admin, agent, login: Mutex::default() });
     InterceptedService::new(server.max_decoding_message_size(MAX_MESSAGE_BYTES), |call| {
         Caller::authorize(&call, Role::Operate).map_err(|refused| *refused)?;
         if Target::of(call.metadata().as_ref()).is_some() {
@@ -57,6 +62,10 @@ impl KeysService {
         let access = access.filter(|access| access.passwords.len() <= MAX_PASSWORDS);
         let access =
             access.ok_or_else(|| invalid(format!("access: required, with at most {MAX_PASSWORDS} passwords")))?;
+
+        if let Some(agent) = &self.agent {
+            return Ok(agent.client(&access).map_err(|refused| *refused)?.with_timeout(ETCD_TIMEOUT));
+        }
 
         let published = self.admin.picture.borrow().clone();
         // etcd's socket also works while its client port is closed, when a write could still be discarded.
@@ -148,6 +157,11 @@ impl Keys for KeysService {
 
     async fn write(&self, call: Request<WriteKeysRequest>) -> Result<Response<WriteKeysReply>, Status> {
         let by = Caller::authorize(&call, Role::Operate).map_err(|refused| *refused)?.name;
+        if self.agent.as_ref().is_some_and(|agent| !agent.allow_writes) {
+            let message = "the agent is read-only, because it runs without --allow-writes";
+            return Err(with_reason(Status::failed_precondition(message), Code::WritesNotAllowed));
+        }
+
         let WriteKeysRequest { access, writes } = call.into_inner();
         if writes.iter().any(|write| write.key.starts_with(VOLATILE_PREFIX.as_bytes())) {
             return Err(invalid(format!("the keys under {VOLATILE_PREFIX} belong to e2d")));

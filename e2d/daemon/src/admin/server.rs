@@ -1,5 +1,6 @@
 //! Serves the admin API on the Unix socket.
 
+use super::AgentKeys;
 use super::relay::Router;
 use super::service::AdminService;
 use crate::code::Code;
@@ -27,6 +28,23 @@ pub async fn serve(
     path: &Utf8Path,
     service: AdminService,
 ) -> Result<impl Future<Output = ()> + Send + use<>, ServeError> {
+    listen(path, service, None).await
+}
+
+/// Like [`serve`], but reads and writes keys through the agent's connection.
+pub(crate) async fn serve_agent(
+    path: &Utf8Path,
+    service: AdminService,
+    keys: AgentKeys,
+) -> Result<impl Future<Output = ()> + Send + use<>, ServeError> {
+    listen(path, service, Some(keys)).await
+}
+
+async fn listen(
+    path: &Utf8Path,
+    service: AdminService,
+    agent: Option<AgentKeys>,
+) -> Result<impl Future<Output = ()> + Send + use<>, ServeError> {
     if e2d_etcd::socket::connect(path).await.is_ok() {
         return Err(ServeError::Taken(path.to_owned()));
     }
@@ -35,7 +53,7 @@ pub async fn serve(
     let listener = bind(path).map_err(failed)?;
     std::fs::set_permissions(path, std::fs::Permissions::from_mode(0o600)).map_err(failed)?;
     let server = tonic::transport::Server::builder()
-        .add_service(super::keys::server(service.clone()))
+        .add_service(super::keys::server(service.clone(), agent))
         .add_service(Router(service));
     Ok(async move {
         if let Err(error) = server.serve_with_incoming(UnixListenerStream::new(listener)).await {

@@ -50,7 +50,7 @@ pub(crate) async fn serve(listener: TcpListener, tls: TlsAcceptor, service: Admi
     let server = tonic::transport::Server::builder()
         .http2_keepalive_interval(Some(Duration::from_secs(30)))
         .max_concurrent_streams(Some(8))
-        .add_service(super::keys::server(service.clone()))
+        .add_service(super::keys::server(service.clone(), None))
         .add_service(Router(service));
     if let Err(error) = server.serve_with_incoming(ReceiverStream::new(connections)).await {
         tracing::error!(%error, reason = %Code::AdminApiFailed, "admin TCP server failed");

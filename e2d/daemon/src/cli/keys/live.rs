@@ -135,6 +135,12 @@ async fn with_retries<T, F: Future<Output = Result<Response<T>, Status>>>(call: 
 }
 
 pub(super) fn failure(status: Status) -> Failure {
+    if admin::reason(&status) == Some(RunCode::WritesNotAllowed.to_string().as_str()) {
+        let hint = "restart the agent with --allow-writes, and run the command again";
+        return Failure::boxed(Exit::Failed, status.message().into(), Some(hint.into()))
+            .reason(RunCode::WritesNotAllowed);
+    }
+
     let (exit, hint) = match status.code() {
         Grpc::Unauthenticated => {
             (Exit::Failed, "pass --etcd-user and --etcd-password-file for a user who may read and write these keys")

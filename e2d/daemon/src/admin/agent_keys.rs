@@ -1,0 +1,31 @@
+//! Lends the agent's etcd connection, and so its credentials, to the `Keys` service on its socket.
+
+use super::service::with_reason;
+use crate::code::Code;
+use crate::proto::KeyAccess;
+use crate::source::Connection;
+use e2d_etcd::client::Client;
+use tokio::sync::watch;
+use tonic::Status;
+
+pub(crate) struct AgentKeys {
+    pub(crate) connection: watch::Receiver<Option<Connection>>,
+    pub(crate) allow_writes: bool,
+}
+
+impl AgentKeys {
+    pub(super) fn client(&self, access: &KeyAccess) -> Result<Client, Box<Status>> {
+        let refusal = match &*self.connection.borrow() {
+            // The caller expects that user's permissions to limit the command.
+            _ if !access.passwords.is_empty() => {
+                Status::failed_precondition("the agent uses its own etcd credentials; omit --etcd-password-file")
+            }
+            Some(connection) if connection.cluster().to_string() == access.cluster => {
+                return Ok(connection.client().clone());
+            }
+            Some(_) => Status::failed_precondition("etcd's cluster ID differs from that of the backups"),
+            None => Status::unavailable("the agent is not connected to etcd"),
+        };
+        Err(Box::new(with_reason(refusal, Code::KeyRequestFailed)))
+    }
+}
