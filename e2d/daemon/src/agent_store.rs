@@ -9,7 +9,7 @@ mod fence;
 pub(crate) mod scope;
 
 pub(crate) use election::{Election, Standing};
-pub(crate) use epoch::{infer_lineage, open};
+pub(crate) use epoch::{Opened, infer_lineage, open};
 pub(crate) use error::AgentStoreError;
 
 use e2d_backup::store::{InvalidKeyError, Key, Object, Prefix, Store, StoreError};

@@ -10,13 +10,15 @@ use crate::restore::{Backup, RestoreBackupError, milliseconds, standalone_launch
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_backup::delta::ReplayError;
 use e2d_backup::snapshot::{DrillResult, DrillTimings};
-use e2d_core::base::id::Revision;
+use e2d_core::base::id::{Digest, Revision};
 use e2d_etcd::client::{CallError, Client, Consistency, Kind, KvHash};
 use e2d_etcd::durable;
 use e2d_etcd::programs::{Program, RestorePrograms};
 use e2d_etcd::restore::RestoreError;
 use e2d_etcd::scratch::{Scratch, ScratchError};
 use e2d_support::error::chain;
+use etcd_client::GetOptions;
+use prost::Message as _;
 use std::fs::{File, TryLockError};
 use std::io;
 use std::sync::atomic::AtomicU64;
@@ -26,6 +28,9 @@ use std::time::{Duration, Instant};
 pub(crate) const DRILL_DIR: &str = "drill";
 /// The timeout for hashing or compacting a keyspace.
 const HASH_TIMEOUT: Duration = Duration::from_mins(30);
+/// The limits of one read of keys.
+const PAGE_KEYS: i64 = 4096;
+const PAGE_BYTES: usize = 4 << 20;
 /// The maximum length of a recorded failure reason, in characters.
 const MAX_REASON_CHARS: usize = 500;
 /// Error texts which show that the host, not the backup, caused a failure.
@@ -98,20 +103,28 @@ impl Drop for DrillDir {
     }
 }
 
-/// The cluster's keyspace hash at a revision, and the etcd version that computed it.
-pub(crate) struct ClusterHash {
-    version: String,
-    hash: KvHash,
+/// The cluster's keyspace hash at a revision.
+pub(crate) enum ClusterHash {
+    /// etcd's own hash, and the version that computed it.
+    Native { version: String, hash: KvHash },
+    /// A digest of the keys, which any version reproduces. It does not cover their earlier revisions.
+    Keys(Digest),
 }
 
 impl ClusterHash {
+    /// Reads all keys from one member.
+    pub(crate) async fn of_keys(client: &Client, revision: Revision) -> Result<Self, DrillError> {
+        let digest = digest_keys(client, revision).await;
+        digest.map(Self::Keys).map_err(|source| DrillError::Cluster { revision, source })
+    }
+
     /// Fetches the hash from one member.
     pub(crate) async fn fetch(client: &Client, revision: Revision) -> Result<Self, DrillError> {
         let failed = |source| DrillError::Cluster { revision, source };
         // After a linearizable read, this member has applied every revision that the backup store can contain.
         client.revision(Consistency::Linearizable).await.map_err(failed)?;
         let (version, hash) = client.with_timeout(HASH_TIMEOUT).comparable_hash(revision).await.map_err(failed)?;
-        Ok(Self { version, hash })
+        Ok(Self::Native { version, hash })
     }
 }
 
@@ -129,10 +142,10 @@ pub(crate) async fn drill(
 ) -> Result<DrillResult, DrillError> {
     // Keyspace hashes of different etcd releases are not comparable.
     let local_version = etcd.version.to_string();
-    if let Some(expected) = expected
-        && expected.version != local_version
+    if let Some(ClusterHash::Native { version, .. }) = expected
+        && *version != local_version
     {
-        return Err(DrillError::Version { cluster: expected.version.clone(), here: local_version });
+        return Err(DrillError::Version { cluster: version.clone(), here: local_version });
     }
 
     let path = &dir.path;
@@ -162,7 +175,8 @@ pub(crate) async fn drill(
     };
 
     let differs = match expected {
-        Some(expected) => hash_differs(server.client(), &expected.hash, backup.revision).await?,
+        Some(ClusterHash::Native { hash, .. }) => hash_differs(server.client(), hash, backup.revision).await?,
+        Some(ClusterHash::Keys(digest)) => digest_keys(server.client(), backup.revision).await? != *digest,
         None => false,
     };
     server.kill().await;
@@ -190,6 +204,35 @@ async fn hash_differs(client: &Client, expected: &KvHash, revision: Revision) ->
         return Err(DrillError::Compaction { backup: hash.compacted, cluster: expected.compacted });
     }
     Ok(hash.hash != expected.hash)
+}
+
+/// Hashes all keys at a revision, with their values and metadata.
+async fn digest_keys(client: &Client, revision: Revision) -> Result<Digest, CallError> {
+    let client = client.with_timeout(HASH_TIMEOUT);
+    let mut digest = Digest::of(&[]);
+    let mut start = vec![0];
+    let mut limit = 1;
+
+    loop {
+        let options = GetOptions::new().with_from_key().with_revision(revision.0).with_limit(limit);
+        let max_bytes = if limit == 1 { usize::MAX } else { PAGE_BYTES };
+        let Some(page) = client.range(&start, options, max_bytes).await? else {
+            limit = 1;
+            continue;
+        };
+
+        for entry in &page.0.kvs {
+            digest = Digest::of(&[digest.0, Digest::of(&entry.encode_to_vec()).0].concat());
+        }
+        match page.kvs().last() {
+            Some(last) if page.more() => start = [last.key(), &[0]].concat(),
+            _ => return Ok(digest),
+        }
+
+        if page.0.encoded_len() < PAGE_BYTES / 4 {
+            limit = PAGE_KEYS.min(limit * 2);
+        }
+    }
 }
 
 /// Returns whether the backup itself caused the error, so that a restore on any host would fail too.

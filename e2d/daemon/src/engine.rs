@@ -38,6 +38,9 @@ use tokio_util::task::TaskTracker;
 
 /// The etcd member that is backed up. The engine only reads from it.
 pub(crate) trait Etcd: Send + Sync {
+    /// Whether another program runs this etcd, so that the installed binaries may be of another patch release.
+    const IS_FOREIGN: bool = false;
+
     fn client(&self) -> impl Future<Output = Result<Client, CallError>> + Send;
 
     /// Returns a permit that the delta writer holds while its watch is open.

@@ -57,6 +57,8 @@ const ETCD_SCRAPE_TIMEOUT: Duration = Duration::from_secs(5);
 pub(crate) enum Endpoints {
     /// Only `/healthz` and `/readyz`, whose replies are constant text.
     Probes,
+    /// Also an agent's metrics.
+    Agent,
     /// Also the metrics, including those of the etcd in this data directory.
     All { data_dir: Utf8PathBuf },
 }
@@ -117,8 +119,10 @@ async fn serve_connection(stream: impl AsyncRead + AsyncWrite + Unpin, state: Se
         let current = current.borrow().clone();
         async move {
             let (method, path) = (request.method(), request.uri().path());
-            let Endpoints::All { data_dir } = endpoints else {
-                return Ok(respond_to_probe(method, path, &current));
+            let data_dir = match endpoints {
+                Endpoints::Probes => return Ok(respond_to_probe(method, path, &current)),
+                Endpoints::Agent => return Ok(respond(method, path, &current, None)),
+                Endpoints::All { data_dir } => data_dir,
             };
 
             let etcd_metrics = match path {
@@ -167,7 +171,9 @@ fn respond(
     const METRICS: &str = "application/openmetrics-text; version=1.0.0; charset=utf-8";
     const STALLED: &str = "DaemonStalled: the reconcile loop has not run recently";
     const NOT_READY: &str = "EtcdNotServing: etcd is closed to clients or fails linearizable reads; see `e2d status`";
+    const NO_BACKUP: &str = "BackupPending: etcd or the store fails, or the epoch has no snapshot; see `e2d status`";
 
+    let is_agent = published.status.is_agent();
     let is_fresh = published.at.elapsed() <= MAX_AGE;
     let probe = |passes: bool, why: &str| {
         if passes {
@@ -184,8 +190,9 @@ fn respond(
         }
         "/healthz" => probe(is_fresh, STALLED),
         "/readyz" if !is_fresh => probe(false, STALLED),
-        "/readyz" => probe(metrics::is_ready(published), NOT_READY),
+        "/readyz" => probe(metrics::is_ready(published), if is_agent { NO_BACKUP } else { NOT_READY }),
         "/metrics" => (StatusCode::OK, METRICS, metrics::text(published, jiff::Timestamp::now())),
+        _ if is_agent => (StatusCode::NOT_FOUND, TEXT, "not found; use /metrics, /healthz or /readyz\n".to_owned()),
         // `etcd_metrics` is set only for the path of etcd's metrics, so `None` means an unknown path.
         _ => match etcd_metrics {
             Some(Ok(text)) => (StatusCode::OK, PROMETHEUS, text),

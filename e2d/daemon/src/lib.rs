@@ -15,13 +15,14 @@
 //! | [`http`], [`admin`] | the health and metrics endpoints; the gRPC API |
 //! | `timeline`, `page`, `doctor` | all nodes' decisions; the status page; diagnostics |
 //! | `engine` | writes, checks and prunes the backups |
-//! | [`run`] | the daemon |
+//! | [`run`], `agent` | the supervisor; the backup agent for an etcd that e2d does not run |
 //! | [`cli`] | the commands |
 //! | `init` | PID 1 in a container; only in the binary |
 
 #![cfg_attr(not(feature = "ec2"), allow(dead_code, reason = "only the EC2 tasks produce some events"))]
 
 pub mod admin;
+mod agent;
 mod agent_store;
 mod auth;
 pub mod cli;

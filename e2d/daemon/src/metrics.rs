@@ -28,6 +28,9 @@ use tokio::time::Instant;
 #[doc(hidden)]
 pub use crate::compat::metrics::*;
 
+/// Age beyond which a status is not trusted, by `e2d status`, `/healthz` and `/readyz`.
+pub(crate) const MAX_AGE: Duration = Duration::from_secs(15);
+
 /// The state that the reconciler publishes for status requests and scrapes.
 #[derive(Clone, Debug)]
 pub struct PublishedState {

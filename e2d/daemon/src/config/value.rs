@@ -157,6 +157,13 @@ pub fn log_level(text: &str) -> Result<LogLevel, ValueError> {
     }
 }
 
+/// Returns the hostname, as the default name of a node.
+pub(crate) fn host_label() -> String {
+    let name = rustix::system::uname().nodename().to_string_lossy().into_owned();
+    let sanitized: String = name.chars().filter(|c| c.is_ascii_alphanumeric() || *c == '-' || *c == '.').collect();
+    if sanitized.is_empty() { "node".to_owned() } else { sanitized }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

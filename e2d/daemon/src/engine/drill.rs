@@ -43,9 +43,9 @@ impl Engine {
     ///
     /// A backup that fails the test is `Ok`, with `passed: false`. `Err` means that the drill could not be run or
     /// recorded.
-    async fn try_drill(
+    async fn try_drill<E: Etcd>(
         &self,
-        cluster: &impl Etcd,
+        cluster: &E,
         binaries: &Alternatives,
         id: SnapshotId,
         world: &World,
@@ -70,7 +70,13 @@ impl Engine {
             revision = gap.written;
         }
 
-        let cluster_hash = ClusterHash::fetch(&cluster.client().await?, revision).await?;
+        let client = cluster.client().await?;
+        let is_other_release = E::IS_FOREIGN && client.status().await?.version != etcd.version.to_string();
+        let cluster_hash = if is_other_release {
+            ClusterHash::of_keys(&client, revision).await?
+        } else {
+            ClusterHash::fetch(&client, revision).await?
+        };
         let dir = DrillDir::new(&self.state_dir)?;
 
         // Packs are bundled copies of deltas. Ignoring them proves that each delta's own object is intact.

@@ -1,8 +1,9 @@
 //! Converts the published state to metric samples.
 
-use super::PublishedState;
+use super::{MAX_AGE, PublishedState};
 use crate::code::Code;
 use crate::degraded;
+use crate::proto::AGENT_WRITER;
 use e2d_gossip::{Counters, Rejection};
 use jiff::Timestamp;
 
@@ -74,8 +75,14 @@ impl Number for f64 {
 /// Returns all samples of the published state.
 pub(super) fn collect(published: &PublishedState, now: Timestamp) -> Vec<Sample> {
     let mut samples = Samples::default();
-    node(&mut samples, published);
-    cluster(&mut samples, published);
+    identity(&mut samples, published);
+    if published.status.is_agent() {
+        agent(&mut samples, published);
+    } else {
+        node(&mut samples, published);
+        cluster(&mut samples, published);
+    }
+
     plan(&mut samples, published);
     backups(&mut samples, published, now);
     for reason in degraded::reasons() {
@@ -92,18 +99,45 @@ pub(super) fn collect(published: &PublishedState, now: Timestamp) -> Vec<Sample>
     samples.0
 }
 
-/// Returns whether clients can use this node's etcd.
+/// Returns whether clients can use this node's etcd. An agent must also see a verified snapshot of the current epoch.
 pub(crate) fn is_ready(published: &PublishedState) -> bool {
-    published.status.serves && published.status.etcd == "open"
+    let status = &published.status;
+    let epoch = status.lineage.as_ref().map(|lineage| lineage.epoch);
+    let has_backup =
+        status.store.as_ref().is_some_and(|store| store.trouble.is_empty() && Some(store.newest_epoch) == epoch);
+
+    status.serves && status.etcd == "open" && (has_backup || !status.is_agent())
 }
 
-/// Adds the metrics of this node and its etcd. Unknown values are omitted, not reported as zero.
-fn node(samples: &mut Samples, published: &PublishedState) {
+fn identity(samples: &mut Samples, published: &PublishedState) {
     let status = &published.status;
     let versions = vec![("version", status.version.clone()), ("etcd_version", status.etcd_version.clone())];
     samples.labelled("e2d_build_info", versions, 1u64);
     samples.put("process_start_time_seconds", published.numbers.started.as_second());
 
+    if let Some(lineage) = &status.lineage {
+        samples.labelled("e2d_lineage_info", vec![("lineage", lineage.id.clone())], 1u64);
+    }
+    samples.put_optional("e2d_epoch", status.lineage.as_ref().map(|lineage| lineage.epoch));
+}
+
+/// Adds an agent's metrics. It has none about members or quorum, so those alerts ignore it.
+fn agent(samples: &mut Samples, published: &PublishedState) {
+    let status = &published.status;
+    samples.put("e2d_agent_writer", u64::from(status.role == AGENT_WRITER));
+
+    let has_no_problem = status.health.as_ref().is_some_and(|health| health.reason.is_empty());
+    let is_fresh = published.at.elapsed() <= MAX_AGE;
+    samples.put("e2d_agent_healthy", u64::from(has_no_problem && is_fresh));
+
+    if status.serves {
+        samples.put("e2d_revision", status.revision);
+    }
+}
+
+/// Adds the metrics of this node and its etcd. Unknown values are omitted, not reported as zero.
+fn node(samples: &mut Samples, published: &PublishedState) {
+    let status = &published.status;
     samples.put("e2d_ready", u64::from(is_ready(published)));
     samples.states("e2d_etcd_state", "state", &["stopped", "gated", "open"], &status.etcd);
     samples.states("e2d_role", "role", &["none", "learner", "follower", "leader"], &status.role);
@@ -130,10 +164,6 @@ fn node(samples: &mut Samples, published: &PublishedState) {
 /// Adds the metrics of the cluster as this node sees it: its lineage, etcd members and gossip peers.
 fn cluster(samples: &mut Samples, published: &PublishedState) {
     let status = &published.status;
-    if let Some(lineage) = &status.lineage {
-        samples.labelled("e2d_lineage_info", vec![("lineage", lineage.id.clone())], 1u64);
-    }
-    samples.put_optional("e2d_epoch", status.lineage.as_ref().map(|lineage| lineage.epoch));
     samples.put_optional("e2d_paused", status.lineage.as_ref().map(|_| u64::from(status.pause.is_some())));
     samples.put("e2d_members_wanted", published.numbers.wanted);
 
@@ -237,7 +267,8 @@ pub(crate) fn lag(published: &PublishedState, now: Timestamp) -> Option<Lag> {
     let (status, numbers) = (&published.status, &published.numbers);
     let store = status.store.as_ref().filter(|store| store.verified > 0)?;
     let epoch = status.lineage.as_ref().map(|lineage| lineage.epoch);
-    if status.role == "none" || epoch != Some(store.newest_epoch) {
+    let has_revision = if status.is_agent() { status.serves } else { status.role != "none" };
+    if !has_revision || epoch != Some(store.newest_epoch) {
         return None;
     }
     // With deltas enabled, only the node that writes them knows how far they reach.

@@ -39,6 +39,12 @@ pub const ALL: &[Metric] = &[
         &["reason"],
         "1 while the condition with this reason code is active, else 0; covers only some of the causes that `e2d status` reports",
     ),
+    gauge("e2d_agent_writer", &[], "1 if this agent holds the writer's lease, 0 on a standby; only `e2d agent` has it"),
+    gauge(
+        "e2d_agent_healthy",
+        &[],
+        "1 if `e2d status` is healthy, so that the backups are restorable and current; only `e2d agent` has it",
+    ),
     gauge("e2d_etcd_state", &["state"], "1 for the current etcd state: stopped, gated (closed to clients) or open"),
     gauge("e2d_role", &["role"], "1 for this node's role: none, learner, follower or leader"),
     gauge(

@@ -62,7 +62,11 @@ fn scraped(published: &PublishedState) -> String {
 /// Every sample has a definition with the same labels, and every definition has a sample.
 #[test]
 fn samples_match_the_metric_definitions() {
-    let samples = samples::collect(&full_state(), Timestamp::from_second(1_090).unwrap());
+    let now = Timestamp::from_second(1_090).unwrap();
+    let mut agent = full_state();
+    agent.status.phase = "agent".into();
+
+    let samples = [samples::collect(&full_state(), now), samples::collect(&agent, now)].concat();
     for sample in &samples {
         let metric = ALL.iter().find(|metric| metric.name == sample.metric);
         let metric = metric.unwrap_or_else(|| panic!("{} is not in the table", sample.metric));

@@ -45,7 +45,7 @@ pub(super) fn summarize(observed: &Observed) -> Backups<'_> {
     let status = observed.leader.as_ref().unwrap_or(&observed.status);
     let store = status.store.as_ref();
 
-    let mut figures = vec![lag(store)];
+    let mut figures = vec![lag(status)];
     figures.extend(replica(status));
     figures.push(drill(store.and_then(|store| store.drill.as_ref())));
 
@@ -67,7 +67,7 @@ pub(super) fn summarize(observed: &Observed) -> Backups<'_> {
 fn replica(status: &StatusReply) -> Option<Figure> {
     let replica = status.store.as_ref()?.replica.as_ref()?;
     let (value, detail) = match replica.lag_seconds {
-        None => ("Unknown".into(), "not reported by a leader".into()),
+        None => ("Unknown".into(), unreported(status)),
         Some(_) if replica.revision == 0 => ("Unknown".into(), "no verified copy yet".into()),
         Some(lag) => (duration(lag as u64), format!("up to revision {}", replica.revision)),
     };
@@ -77,7 +77,12 @@ fn replica(status: &StatusReply) -> Option<Figure> {
     Some(Figure { label: "Replica lag", value, detail, warns })
 }
 
-fn lag(store: Option<&Store>) -> Figure {
+fn unreported(status: &StatusReply) -> String {
+    if status.is_agent() { "only the writer reports it" } else { "not reported by a leader" }.into()
+}
+
+fn lag(status: &StatusReply) -> Figure {
+    let store = status.store.as_ref();
     let (value, detail, warns) = match store.map(|store| (store.lag_revisions, store.lag_seconds)) {
         Some((Some(0), _)) => ("0 s".into(), "every write is backed up".into(), false),
         Some((Some(revisions), Some(seconds))) => {
@@ -85,7 +90,7 @@ fn lag(store: Option<&Store>) -> Figure {
             let value = if is_high { duration(seconds as u64) } else { format!("{seconds:.1} s") };
             (value, format!("revisions not backed up: {revisions}"), is_high)
         }
-        Some(_) => ("Unknown".into(), "not reported by a leader".into(), false),
+        Some(_) => ("Unknown".into(), unreported(status), false),
         None => ("Unknown".into(), "no backup store is known".into(), false),
     };
     Figure { label: "Backup lag", value, detail, warns }

@@ -55,7 +55,7 @@ pub(crate) async fn observe(
 }
 
 async fn leader(daemon: Option<AdminClient<Channel>>, status: &StatusReply) -> Option<StatusReply> {
-    if status.role == "leader" || status.leader.is_empty() {
+    if status.role == "leader" || status.leader.is_empty() || status.is_agent() {
         return None;
     }
 

@@ -3,7 +3,7 @@
 use super::backups::{self, Backups, Figure};
 use super::observe::Observed;
 use crate::journal::Entry;
-use crate::proto::{Database, Health, Member, StatusReply};
+use crate::proto::{AGENT_WRITER, Database, Health, Member, StatusReply};
 use crate::status::members::State;
 use crate::status::{health, render};
 use crate::timeline::{DisplayNames, Gap, Node, Row};
@@ -75,8 +75,8 @@ pub(super) fn of(observed: &Observed) -> View<'_> {
         health,
         problems,
         waits,
-        voters: voters(status),
-        database: database(status.database),
+        voters: if status.is_agent() { agent(status) } else { voters(status) },
+        database: database(status),
         members: members(status, nodes, names),
         backups: backups::summarize(observed),
         actions: status.acts.iter().map(|line| names.apply(&crate::status::label::line(line))).collect(),
@@ -104,6 +104,13 @@ fn problems(observed: &Observed) -> Vec<Health> {
     problems
 }
 
+/// Replaces the count of voters, which an agent does not watch.
+fn agent(status: &StatusReply) -> Figure {
+    let writer = if status.role == AGENT_WRITER { &status.name } else { &status.leader };
+    let value = if writer.is_empty() { "Unknown".into() } else { writer.clone() };
+    Figure { label: "Backup writer", value, detail: format!("this agent: {}", status.role), warns: false }
+}
+
 fn voters(status: &StatusReply) -> Figure {
     let label = "Voters serving";
     let voters: Vec<State> =
@@ -121,13 +128,15 @@ fn voters(status: &StatusReply) -> Figure {
     }
 }
 
-fn database(database: Option<Database>) -> Figure {
+fn database(status: &StatusReply) -> Figure {
     let label = "Database";
-    let Some(Database { bytes, quota_bytes, .. }) = database else {
+    let Some(Database { bytes, quota_bytes, .. }) = status.database else {
         return Figure { label, value: "Unknown".into(), detail: "not reported by etcd".into(), warns: false };
     };
     let percent = bytes.saturating_mul(100).checked_div(quota_bytes);
-    let detail = percent.map_or("no quota".into(), |used| format!("{used}% of the {} quota", BinaryBytes(quota_bytes)));
+    let without_quota = if status.is_agent() { "on the connected member" } else { "no quota" };
+    let detail =
+        percent.map_or(without_quota.into(), |used| format!("{used}% of the {} quota", BinaryBytes(quota_bytes)));
     Figure { label, value: BinaryBytes(bytes).to_string(), detail, warns: percent >= Some(90) }
 }
 

@@ -12,9 +12,7 @@ pub(super) fn resolve(configured: Option<&Label>, state_dir: &Utf8Path) -> Strin
     if let Some(label) = configured.cloned().or_else(|| saved(state_dir)) {
         return label.to_string();
     }
-    let name = rustix::system::uname().nodename().to_string_lossy().into_owned();
-    let sanitized: String = name.chars().filter(|c| c.is_ascii_alphanumeric() || *c == '-' || *c == '.').collect();
-    if sanitized.is_empty() { "node".to_owned() } else { sanitized }
+    value::host_label()
 }
 
 /// Saves a configured name. Failures are only logged, because a full disk must not prevent startup.

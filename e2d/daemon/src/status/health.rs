@@ -10,12 +10,13 @@ use super::names::Names;
 use super::text::duration;
 use super::{certificates, full_disk, remedy};
 use crate::code::Code as Run;
-use crate::proto::{Condition, Health, Member, StatusReply, Store};
+use crate::proto::{AGENT_WRITER, Condition, Health, Member, StatusReply, Store};
 use e2d_core::base::code::Code as Core;
 use e2d_core::base::quorum;
 use jiff::Timestamp;
 use std::fmt::Display;
-use std::time::Duration;
+
+pub(crate) use crate::metrics::MAX_AGE;
 
 pub(crate) const HEALTHY: &str = "healthy";
 pub(crate) const DEGRADED: &str = "degraded";
@@ -23,8 +24,6 @@ pub(crate) const UNAVAILABLE: &str = "unavailable";
 
 /// Age at which a status is reported as stale. The reconciler publishes one at least every second.
 pub(super) const STALE_SECONDS: u64 = 5;
-/// Age beyond which a status is not trusted, here and by `/healthz` and `/readyz`.
-pub(crate) const MAX_AGE: Duration = Duration::from_secs(15);
 /// Consecutive failures after which a retried action degrades the node.
 const PERSISTENT_FAILURES: u32 = 3;
 
@@ -60,7 +59,10 @@ pub(crate) fn problems(reply: &StatusReply, now: Timestamp) -> Vec<Health> {
         problems.push(health(DEGRADED, &failure.reason, message));
     }
 
-    problems.extend(certificates::problems(&reply.certificates, now));
+    for problem in certificates::problems(&reply.certificates, now) {
+        // e2d did not issue an agent's certificates, so it knows no command that renews them.
+        problems.push(if reply.is_agent() { with_next(problem, "") } else { problem });
+    }
     problems.extend(reply.hold.iter().map(|hold| {
         let message = format!("automatic actions are suspended for {}: {}", duration(hold.seconds), hold.reason);
         health(DEGRADED, Core::HoldActive, message)
@@ -116,6 +118,11 @@ fn serving_peers(reply: &StatusReply) -> usize {
 }
 
 fn summary(reply: &StatusReply) -> String {
+    if reply.is_agent() {
+        let writer = if reply.role == AGENT_WRITER { "this agent" } else { &reply.leader };
+        return format!("the backups are current; {writer} writes them");
+    }
+
     let node = if is_spare(reply) {
         format!("this node is a spare; {} members are up", serving_peers(reply))
     } else {

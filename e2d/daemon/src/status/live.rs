@@ -28,7 +28,8 @@ use std::collections::BTreeSet;
 
 /// The parts of the status that are not in the core's world.
 pub(crate) struct Daemon<'a> {
-    pub(crate) config: &'a Config,
+    /// `None` in an agent.
+    pub(crate) config: Option<&'a Config>,
     pub(crate) etcd_version: String,
     pub(crate) store_url: Option<String>,
     pub(crate) replica: Option<crate::proto::Replica>,
@@ -111,7 +112,7 @@ pub(crate) fn collect(daemon: Daemon<'_>, world: &World, report: &Report, metric
         stopping: world.stopping,
         hold: world.hold.clone().map(Hold::from),
         client_url: world.me.client_url.clone(),
-        client_files: client_files(daemon.config),
+        client_files: daemon.config.and_then(client_files),
         advice,
         down: false,
         age_seconds: 0,
@@ -126,8 +127,10 @@ pub(crate) fn collect(daemon: Daemon<'_>, world: &World, report: &Report, metric
     };
 
     // A full disk causes other symptoms, so its advice comes first.
-    if full_disk::is_cause(&reply) {
-        let data_dir = &daemon.config.site.data_dir;
+    if let Some(config) = daemon.config
+        && full_disk::is_cause(&reply)
+    {
+        let data_dir = &config.site.data_dir;
         reply.advice.insert(0, full_disk::advice(camino::absolute_utf8(data_dir).as_ref().unwrap_or(data_dir)));
     }
 

@@ -29,8 +29,8 @@ impl State {
         if !member.started {
             return Self::NotStarted;
         }
-        // The entry comes from the member list saved on disk, which may be outdated.
-        if member.remembered {
+        // The entry comes from the member list saved on disk, which may be outdated. An agent watches no members.
+        if member.remembered || reply.is_agent() {
             return Self::Unknown;
         }
         // Its keyspace hash differs from that of the majority.

@@ -46,7 +46,7 @@ pub(crate) fn status(reply: &StatusReply, source: &str, now: Timestamp) -> Strin
     lines.plan(reply, &commands);
 
     let mut sections = vec![headline + "\n", lines.0];
-    if !reply.members.is_empty() {
+    if !reply.members.is_empty() && !reply.is_agent() {
         sections.push(member_list(reply, source));
     }
     if !reply.peers.is_empty() {
@@ -165,6 +165,10 @@ impl Lines {
             return;
         }
 
+        if reply.is_agent() {
+            return self.agent(reply);
+        }
+
         self.add("node", &format!("{name} ({phase})"));
         self.version(reply);
 
@@ -188,6 +192,18 @@ impl Lines {
         }
     }
 
+    fn agent(&mut self, reply: &StatusReply) {
+        let StatusReply { name, role, etcd_version, client_url, revision, .. } = reply;
+        self.add("agent", &format!("{name} ({role})"));
+        self.version(reply);
+
+        if reply.serves {
+            self.add("etcd", &format!("{etcd_version} at {client_url}, revision {revision}"));
+        } else {
+            self.add("etcd", "not connected");
+        }
+    }
+
     fn cluster(&mut self, reply: &StatusReply) {
         if let Some(Lineage { id, epoch, state, cluster, ending, archive, revision, .. }) = &reply.lineage {
             self.add("lineage", &format!("{id} epoch {epoch} {state}, cluster {cluster}"));
@@ -201,13 +217,13 @@ impl Lines {
             self.add("lineage", "unknown");
         }
         if let Some(store) = &reply.store {
-            self.store(store);
+            self.store(store, if reply.is_agent() { "the writer" } else { "the leader's node" });
         }
     }
 
     /// Adds the status lines of the backup store, its replica and the last restore drill. A line with an empty label
     /// continues the one above.
-    fn store(&mut self, store: &Store) {
+    fn store(&mut self, store: &Store, writer: &str) {
         let Store { verified, archives, closed, left_out, newest_epoch, newest_revision, reaches_revision, .. } = store;
         self.add("backups", &store.url);
         let mut detail = |line: String| self.add("", &line);
@@ -247,7 +263,7 @@ impl Lines {
         if let Some(Replica { url, lag_seconds, epoch, revision, .. }) = &store.replica {
             self.add("replica", url);
             let detail = match lag_seconds {
-                None => "the leader's node copies to it, and shows its lag".to_owned(),
+                None => format!("{writer} copies to it, and shows its lag"),
                 Some(_) if *revision == 0 => "no verified copy is known yet".to_owned(),
                 Some(lag) => format!("up to revision {revision} of epoch {epoch}, lag: {lag:.0} s"),
             };

@@ -186,7 +186,7 @@ impl Reconciler {
         }
 
         let daemon = live::Daemon {
-            config: &context.config,
+            config: Some(&context.config),
             etcd_version: context.binaries.last_checked().version.to_string(),
             store_url: context.store.as_ref().map(|store| store.describe()),
             replica: context.replica.as_ref().map(|replica| replica.status()),

@@ -1,0 +1,87 @@
+//! Handles operator requests. An agent takes snapshots on request, and refuses all that would change the cluster.
+
+use super::Driver;
+use crate::admin::request::{Operation, Reply, Request, RequestError};
+use crate::agent::event::Outcome;
+use crate::agent::{REQUEST_QUEUE, plan};
+use crate::code::Code;
+use e2d_core::base::code::Code as CoreCode;
+use e2d_core::decision::action::{Action, Kind};
+use e2d_core::operator::RequestKind;
+
+impl Driver {
+    pub(super) fn on_request(&mut self, request: Request) {
+        self.queued.retain(|queued| !queued.answer.is_closed());
+        match self.refusal(&request.order) {
+            Some(error) => drop(request.answer.send(Err(error))),
+            None => self.queued.push(request),
+        }
+    }
+
+    fn refusal(&self, operation: &Operation) -> Option<RequestError> {
+        if let Some(instead) = alternative(operation) {
+            let message = format!("this is `e2d agent`, which only backs up etcd; {instead}");
+            return Some(RequestError::Refused(message).with_reason(Code::AgentUnsupported));
+        }
+        if self.state.stop.is_some() {
+            return Some(RequestError::stopping());
+        }
+        if let Some(writer) = &self.writer {
+            let message = format!("this agent is a standby; run the command on the writer, {}", writer.name);
+            return Some(RequestError::Refused(message).with_reason(Code::NotBackupWriter));
+        }
+        if self.session.is_none() {
+            let message = "this agent cannot write backups now; see `e2d status`".to_owned();
+            return Some(RequestError::Later(message).with_reason(Code::NotBackupWriter));
+        }
+        if self.world.etcd.accord.alarm {
+            let message = "backups are suspended while etcd has a CORRUPT alarm".to_owned();
+            return Some(RequestError::Refused(message).with_reason(CoreCode::CorruptAlarm));
+        }
+
+        let is_queue_full = self.queued.len() >= REQUEST_QUEUE;
+        is_queue_full
+            .then(|| RequestError::Later("too many requests are queued".to_owned()).with_reason(Code::TooManyRequests))
+    }
+
+    /// Starts one snapshot for all queued requests. One that is already running may lack their writes.
+    pub(super) fn start_requests(&mut self) {
+        let Some(session) = &mut self.session else { return };
+        if !self.queued.is_empty() && plan::writes(&self.state) && session.can_begin(&Action::Archive) {
+            session.saving = std::mem::take(&mut self.queued);
+            session.begin("operator", Action::Archive, self.world.clone());
+        }
+    }
+}
+
+/// Says what to do instead of an operation that an agent does not support.
+fn alternative(operation: &Operation) -> Option<&'static str> {
+    Some(match operation {
+        Operation::Save => return None,
+        Operation::Defragment(_) => "use `etcdctl defrag`",
+        Operation::Remove { .. } | Operation::Resize { .. } => "use `etcdctl member`",
+        Operation::StepDown | Operation::TakeOver => "use `etcdctl move-leader`",
+        Operation::Hold { .. } | Operation::Release => "to suspend the backups, stop the agents",
+        Operation::End { will: RequestKind::Recover | RequestKind::Restore { .. }, .. } => {
+            "use `e2d snapshot export` and `etcdutl snapshot restore`"
+        }
+        _ => "use the tool that runs etcd",
+    })
+}
+
+/// Sends the outcome of a snapshot to those who requested it.
+pub(super) fn answer(requests: Vec<Request>, outcome: &Result<Outcome, String>) {
+    let reply = match outcome {
+        Ok(Outcome::Snapshot(receipt)) => Ok(Reply::Saved(receipt.clone())),
+        Err(error) => Err(RequestError::Failed(error.clone()).with_reason(Kind::Archive.code())),
+        Ok(_) => return,
+    };
+    for request in requests {
+        let _ = request.answer.send(reply.clone());
+    }
+}
+
+pub(super) fn interrupt(request: Request, why: &str) {
+    let error = RequestError::Failed(format!("the snapshot was cancelled: {why}"));
+    let _ = request.answer.send(Err(error.with_reason(Kind::Archive.code())));
+}
