@@ -1,0 +1,3 @@
+//! What an agent reports about the backups, and which requests it accepts.
+
+mod slow;
