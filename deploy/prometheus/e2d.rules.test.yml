@@ -275,3 +275,29 @@ tests:
             exp_annotations:
               summary: The peer certificate on a expires in 5d 23h 45m 0s.
               runbook_url: docs/runbooks/expired-certificates.md
+
+  - name: agents
+    interval: 1m
+    input_series:
+      - {series: 'up{job="e2d-agent",cluster="good",instance="a"}', values: 1+0x30}
+      - {series: 'e2d_agent_writer{job="e2d-agent",cluster="good",instance="a"}', values: 1+0x30}
+      - {series: 'e2d_agent_healthy{job="e2d-agent",cluster="good",instance="a"}', values: 1+0x30}
+      - {series: 'e2d_backup_lag_seconds{job="e2d-agent",cluster="good",instance="a"}', values: 0+0x30}
+      - {series: 'e2d_epoch{job="e2d-agent",cluster="good",instance="a"}', values: 2+0x30}
+      - {series: 'up{job="e2d-agent",cluster="cut",instance="a"}', values: 1+0x30}
+      - {series: 'e2d_agent_healthy{job="e2d-agent",cluster="cut",instance="a"}', values: 0+0x30}
+      - {series: 'up{job="e2d-agent",cluster="gone",instance="a"}', values: 1 stale}
+      - {series: 'e2d_agent_writer{job="e2d-agent",cluster="restored",instance="a"}', values: 1+0x30}
+      - {series: 'e2d_epoch{job="e2d-agent",cluster="restored",instance="a"}', values: 1+0x9 2+0x20}
+      - {series: 'e2d_epoch{job="e2d",cluster="supervised",instance="a"}', values: 1+0x9 2+0x20}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 4m
+        exp_samples: []
+      - expr: *firing
+        eval_time: 15m
+        exp_samples:
+          - {labels: '{alertname="E2dAgentNotBackingUp",cluster="cut"}', value: 1}
+          - {labels: '{alertname="E2dAgentNotBackingUp",cluster="gone"}', value: 1}
+          - {labels: '{alertname="E2dAgentUnhealthy",cluster="cut"}', value: 1}
+          - {labels: '{alertname="E2dAgentNewEpoch",cluster="restored"}', value: 1}

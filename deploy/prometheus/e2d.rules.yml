@@ -23,7 +23,7 @@ groups:
       # The range keeps this firing when the targets disappear with their machines.
       - alert: E2dClusterUnavailable
         expr: |
-          group by (cluster) (last_over_time(up{job=~"e2d.*"}[1d]))
+          group by (cluster) (last_over_time(up{job=~"e2d.*",job!="e2d-agent"}[1d]))
           unless cluster:e2d_ready:sum > 0
           unless on (cluster) cluster:e2d_paused
         for: 1m
@@ -185,3 +185,34 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} reports {{ $labels.reason }}."
           runbook_url: docs/troubleshooting.md#reason-codes
+
+  # For the job `e2d-agent`. The alerts above on scrapes, backup lag, the store, drills and certificates apply to it too.
+  - name: e2d-agent
+    rules:
+      # Only a writer with a connection and a snapshot reports a lag. The range keeps this firing without any agent.
+      - alert: E2dAgentNotBackingUp
+        expr: |
+          group by (cluster) (last_over_time(up{job="e2d-agent"}[1d]))
+          unless on (cluster) e2d_backup_lag_seconds
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "No agent is backing up {{ $labels.cluster }}."
+          runbook_url: docs/runbooks/backups-at-risk.md#an-agent-is-unhealthy
+
+      - alert: E2dAgentUnhealthy
+        expr: e2d_agent_healthy == 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The agent on {{ $labels.instance }} is degraded, or cannot reach etcd."
+          runbook_url: docs/runbooks/backups-at-risk.md#an-agent-is-unhealthy
+
+      - alert: E2dAgentNewEpoch
+        expr: |
+          max by (cluster) (e2d_epoch) > min by (cluster) (min_over_time(e2d_epoch[1h]))
+          and on (cluster) e2d_agent_writer
+        labels: {severity: warning}
+        annotations:
+          summary: "The etcd of {{ $labels.cluster }} did not continue its backups, so epoch {{ $value }} began."
+          runbook_url: docs/runbooks/backups-at-risk.md#an-agent-started-a-new-epoch

@@ -96,7 +96,9 @@ mod slow {
 
     /// Returns the selectors of e2d metrics, except for the quota forecast, which a new cluster does not report.
     fn rule_selectors(rules: &str) -> impl Iterator<Item = &str> {
-        let tokens = rules.split([' ', '\n', '(', ')', '[']);
+        // The agent's tests check the names in its group.
+        let supervisor_rules = rules.split("- name: e2d-agent").next().unwrap_or_default();
+        let tokens = supervisor_rules.split([' ', '\n', '(', ')', '[']);
         tokens.filter(|token| token.starts_with("e2d_") && *token != "e2d_database_full_seconds")
     }
 }
