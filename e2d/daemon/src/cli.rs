@@ -3,6 +3,7 @@
 //! [`execute`] runs a command line; new commands and flags go in `root`. Only data goes to stdout; logs, progress,
 //! errors and hints go to stderr. Colour never carries meaning, and `NO_COLOR` is honoured.
 
+mod agent;
 mod cluster_request;
 mod code;
 mod completions;
@@ -90,7 +91,7 @@ const GROUPS: &[(&str, &[&str])] = &[
     ("Change members", &["resize", "drain", "step-down", "take-over"]),
     ("Maintain", &["upgrade", "defrag", "hold", "release", "pause", "resume"]),
     ("Set up", &["pki", "env", "generate", "completions", "version"]),
-    ("Daemons", &["run"]),
+    ("Daemons", &["run", "agent"]),
 ];
 
 /// Supervise etcd: discover peers, bootstrap the cluster, replace failed members, back up and restore
@@ -180,8 +181,12 @@ pub fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Cli, Failu
 
 /// Logs the warnings of a valid configuration. Call it after [`logging::start`].
 pub fn log_warnings(draft: &DraftConfig) {
+    log_each(draft.warnings());
+}
+
+fn log_each(warnings: &[Warning]) {
     let reason = crate::status::code::Code::ConfigWarning;
-    for warning in draft.warnings() {
+    for warning in warnings {
         tracing::warn!(what = warning.message, hint = warning.hint, %reason, "configuration warning");
     }
 }

@@ -20,6 +20,8 @@ mod reconcile;
 mod renewal;
 mod signals;
 
+pub(crate) use context::prepare_state_dir;
+
 use crate::admin;
 use crate::admin::request::{Operation, RequestError};
 use crate::code::Code;

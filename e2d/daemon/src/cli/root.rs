@@ -8,9 +8,10 @@ use super::exit::Failure;
 use super::member_names::MemberNames;
 use super::snapshot::{DeleteEpoch, EpochFlag, ExportPoint};
 use super::why::WhyDetail;
-use super::{Cli, Command, RunArgs, log_warnings, logging};
+use super::{Cli, Command, GROUPS, RunArgs, agent, log_each, log_warnings, logging};
 use crate::config;
 use clap::{ArgMatches, Args, CommandFactory as _, FromArgMatches};
+use e2d_terminal::conventions::Layout as _;
 use std::ffi::OsString;
 
 const SNAPSHOT_EXPORT: &[&str] = &["snapshot", "export"];
@@ -19,7 +20,14 @@ const RESTORE: &[&str] = &["restore"];
 const WHY: &[&str] = &["why"];
 
 #[derive(Debug)]
-pub(super) struct Root {
+pub(super) enum Root {
+    Agent(RunArgs),
+    Released(Box<Extended>),
+}
+
+/// A released command, and the flags that were added to it.
+#[derive(Debug)]
+pub(super) struct Extended {
     released: Cli,
     export: ExportPoint,
     export_epoch: EpochFlag,
@@ -32,7 +40,8 @@ pub(super) struct Root {
 impl Root {
     /// Returns the definition behind parsing, help, completions, man pages and the reference.
     pub(super) fn command() -> clap::Command {
-        let command = attach::<ExportPoint>(Cli::command(), SNAPSHOT_EXPORT);
+        let command = Cli::command().subcommand(agent::command()).grouped(GROUPS);
+        let command = attach::<ExportPoint>(command, SNAPSHOT_EXPORT);
         let command = attach::<EpochFlag>(command, SNAPSHOT_EXPORT);
         let command = attach::<EpochFlag>(command, RESTORE);
         let command = attach::<DeleteEpoch>(command, SNAPSHOT_PRUNE);
@@ -42,7 +51,11 @@ impl Root {
 
     pub(super) fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Self, clap::Error> {
         let matches = Self::command().try_get_matches_from(arguments)?;
-        Ok(Self {
+        if let Some(matches) = matches.subcommand_matches(agent::NAME) {
+            return Ok(Self::Agent(agent::flags(matches)));
+        }
+
+        Ok(Self::Released(Box::new(Extended {
             released: Cli::from_arg_matches(&matches)?,
             export: read(&matches, SNAPSHOT_EXPORT)?,
             export_epoch: read(&matches, SNAPSHOT_EXPORT)?,
@@ -50,11 +63,20 @@ impl Root {
             delete_epoch: read(&matches, SNAPSHOT_PRUNE)?,
             why: read(&matches, WHY)?,
             members: MemberNames::read(&matches),
-        })
+        })))
     }
 
+    pub(super) fn execute(self) -> Result<(), Failure> {
+        match self {
+            Self::Agent(args) => agent::execute(&args),
+            Self::Released(command) => command.execute(),
+        }
+    }
+}
+
+impl Extended {
     /// Resolves member names in the arguments to IDs, and runs the subcommand.
-    pub(super) fn execute(mut self) -> Result<(), Failure> {
+    fn execute(mut self) -> Result<(), Failure> {
         self.members.resolve(&mut self.released.command)?;
 
         match self.released.command {
@@ -109,9 +131,11 @@ fn run_daemon(args: &RunArgs, verbose: bool) -> Result<(), Failure> {
     let given = args.raw_config(verbose, std::env::vars_os());
     let given = given.read_file().map_err(config::InvalidConfigError::from)?;
     let draft = config::parse(&given)?;
+    let unused = given.check_unused(config::keys::agent::own(), "e2d agent")?;
 
     logging::start(draft.log());
     log_warnings(&draft);
+    log_each(&unused);
 
     crate::run::run(draft.resolve_host(config::default_route_address)?)
 }

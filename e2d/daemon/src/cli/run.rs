@@ -10,7 +10,7 @@ use std::ffi::OsString;
 /// The flags of `e2d run`, each under the name or alias that was used. Their values may be secret.
 #[derive(Clone, Default)]
 pub struct RunArgs {
-    flags: Vec<(String, OsString)>,
+    pub(super) flags: Vec<(String, OsString)>,
 }
 
 impl std::fmt::Debug for RunArgs {
@@ -47,7 +47,7 @@ pub(super) fn hide_in_help(arg: Arg) -> Arg {
 
 /// Builds the flag for a key's name or one of its aliases. It accepts any text: values are parsed later, together with
 /// the environment and the file, so that all invalid values are reported in the same way.
-fn flag(key: &'static Decl, spelling: &'static str) -> Arg {
+pub(super) fn flag(key: &Decl, spelling: &'static str) -> Arg {
     let mut arg = Arg::new(spelling)
         .long(spelling)
         .value_parser(ValueParser::os_string())
@@ -68,7 +68,7 @@ fn flag(key: &'static Decl, spelling: &'static str) -> Arg {
     arg
 }
 
-fn value<'a>(matches: &'a ArgMatches, spelling: &str) -> impl Iterator<Item = &'a OsString> + use<'a> {
+pub(super) fn value<'a>(matches: &'a ArgMatches, spelling: &str) -> impl Iterator<Item = &'a OsString> + use<'a> {
     let given = matches.value_source(spelling) == Some(ValueSource::CommandLine);
     given.then(|| matches.get_many::<OsString>(spelling)).flatten().into_iter().flatten()
 }

@@ -406,7 +406,7 @@ fn policy(config: &Config, has_store: bool) -> Policy {
 ///
 /// A data directory that belongs to another user or program is refused and left untouched. `store` is the path of a
 /// local backup store, which may be inside it.
-fn prepare_state_dir(data_dir: &Utf8Path, store: Option<&Utf8Path>) -> Result<(Utf8PathBuf, File), Failure> {
+pub(crate) fn prepare_state_dir(data_dir: &Utf8Path, store: Option<&Utf8Path>) -> Result<(Utf8PathBuf, File), Failure> {
     let foreign = datadir::detect_foreign(data_dir, None, store);
     let foreign =
         foreign.map_err(|error| io_failure(&error.source, format!("invalid --data-dir: {}", chain(&error)).into()))?;
