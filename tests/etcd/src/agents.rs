@@ -100,19 +100,23 @@ impl PlainCluster {
 
     /// Replaces the data of all members with a snapshot, and waits until they serve. The IDs stay the same.
     pub fn restore_members(&mut self, snapshot: &Utf8Path, bump: Option<i64>) -> Result<()> {
-        self.destroy_members()?;
+        self.members.clear();
+        self.base.all().try_for_each(|n| self.restore_member(n, snapshot, bump))?;
+        self.start_members(&[])
+    }
+
+    /// Kills a member, and replaces its data with a snapshot.
+    pub fn restore_member(&mut self, n: u8, snapshot: &Utf8Path, bump: Option<i64>) -> Result<()> {
+        self.kill_member(n);
+        self.base.wipe(n)?;
 
         let tool = if self.base.setup.version == EtcdVersion::V3_4 { "etcdctl" } else { "etcdutl" };
-        for n in self.base.all() {
-            let mut restore = Command::new(self.etcd_dir().join(tool));
-            restore.args(["snapshot", "restore", snapshot.as_str()]).args(self.base.plain_identity(n));
-            if let Some(bump) = bump {
-                restore.args(["--bump-revision", &bump.to_string(), "--mark-compacted"]);
-            }
-            run_command(&mut restore)?;
+        let mut restore = Command::new(self.etcd_dir().join(tool));
+        restore.args(["snapshot", "restore", snapshot.as_str()]).args(self.base.plain_identity(n));
+        if let Some(bump) = bump {
+            restore.args(["--bump-revision", &bump.to_string(), "--mark-compacted"]);
         }
-
-        self.start_members(&[])
+        run_command(&mut restore).map(drop)
     }
 
     /// Creates the user `root` and enables authentication. From then on, etcdctl and new agents log in as root.

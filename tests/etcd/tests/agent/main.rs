@@ -1,6 +1,8 @@
 //! End-to-end tests of `e2d agent` beside plain etcd members, with one network namespace per machine.
 
 mod backups;
+mod connection;
+mod continuity;
 mod driver;
 mod oracle;
 mod seeded;
