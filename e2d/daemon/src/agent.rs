@@ -12,7 +12,7 @@ mod plan;
 mod session;
 
 use crate::admin::{self, AdminService, AgentKeys, GossipSession, RevisionProbe};
-use crate::agent_store::Election;
+use crate::agent_store::{DATA_DIR_MARKER, Election};
 use crate::code::Code;
 use crate::config::AgentConfig;
 use crate::config::store::StoreUrl;
@@ -55,6 +55,9 @@ struct Context {
 
 /// Runs the agent until it is stopped, or finds at startup that it is misconfigured.
 pub(crate) fn run(config: AgentConfig) -> Result<(), Failure> {
+    fs_err::write(config.site.data_dir.join(DATA_DIR_MARKER), "")
+        .map_err(|error| Failure::failed(error).reason(Code::LocalWriteFailed))?;
+
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build();
     let runtime = runtime.map_err(internal_error)?;
     let result = runtime.block_on(runtime.spawn(serve(config)));

@@ -12,15 +12,36 @@ pub(crate) use election::{Election, Standing};
 pub(crate) use epoch::{Opened, infer_lineage, open};
 pub(crate) use error::AgentStoreError;
 
+use crate::config::Site;
+use camino::Utf8Path;
+use e2d_backup::lineage;
 use e2d_backup::store::{InvalidKeyError, Key, Object, Prefix, Store, StoreError};
+use e2d_core::state::lineage::Lineage;
+use std::time::Duration;
 
 /// Why `e2d run` refuses an agent's store, and what to do instead.
 pub(crate) const AGENT_STORE: &str = "it has the backups of `e2d agent`, which `e2d run` cannot continue";
 pub(crate) const AGENT_STORE_HINT: &str =
     "set --snapshot-url to an empty store; to start from the agent's backups, also pass them as --restore-from";
 
+/// An empty file by which commands recognize the data directory of a stopped agent.
+pub(crate) const DATA_DIR_MARKER: &str = "e2d/agent";
+
+const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
 const LEASE_KEY: &str = "writer";
 const MAX_LEASE_BYTES: usize = 256 * 1024;
+
+/// Returns whether an agent has used this data directory, and `e2d run` has not.
+pub(crate) fn is_data_dir(directory: &Utf8Path) -> bool {
+    directory.join(DATA_DIR_MARKER).exists() && !directory.join("e2d/identity").exists()
+}
+
+/// Returns whether the configured store can be read, and is an agent's.
+pub(crate) async fn is_store_of(site: &Site) -> bool {
+    let Ok(Some(store)) = crate::store::open(site) else { return false };
+    let Ok(Ok(Some(object))) = tokio::time::timeout(PROBE_TIMEOUT, lineage::read(&*store)).await else { return false };
+    Lineage::decode(&object.bytes).is_ok_and(|(stored, _)| stored.is_agent())
+}
 
 /// Returns whether an agent has written to this store, even if its lineage object is lost.
 pub(crate) async fn has_lease(store: &dyn Store) -> Result<bool, StoreError> {

@@ -1,5 +1,6 @@
 //! Checks that a configuration works on this machine, with a fix for each failure.
 
+pub(crate) mod agent;
 mod cluster;
 #[cfg(feature = "ec2")]
 mod ec2;
@@ -9,6 +10,7 @@ mod secondary;
 mod store;
 
 use crate::admin::AdminCallError;
+use crate::agent_store::{self, AGENT_STORE, AGENT_STORE_HINT};
 use crate::config::Config;
 use crate::proto::StatusReply;
 use e2d_support::error::chain;
@@ -79,9 +81,12 @@ pub(crate) async fn run(config: &Config, status: &Result<StatusReply, AdminCallE
     host::etcd(&mut checks, config).await;
     let certificates = host::keys(&mut checks, config);
     host::fsync(&mut checks, &config.site.data_dir);
-    Box::pin(store::run(&mut checks, config)).await;
+    Box::pin(store::run(&mut checks, &config.site, config.snapshots.lifecycle)).await;
+    if agent_store::is_store_of(&config.site).await {
+        checks.fail("store owner", AGENT_STORE, AGENT_STORE_HINT);
+    }
     Box::pin(secondary::run(&mut checks, config)).await;
-    Box::pin(restorable::run(&mut checks, config, status.as_ref().ok())).await;
+    Box::pin(restorable::run(&mut checks, &config.site, config.cluster.replica.as_ref(), status.as_ref().ok())).await;
     #[cfg(feature = "ec2")]
     let discovered = Box::pin(ec2::run(&mut checks, config)).await;
     #[cfg(not(feature = "ec2"))]

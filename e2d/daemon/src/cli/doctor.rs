@@ -1,5 +1,6 @@
 //! `e2d doctor`.
 
+mod agent;
 mod settings;
 
 use super::RunArgs;
@@ -19,6 +20,7 @@ pub(super) const HELP: &str = "Accepts the flags, environment variables and conf
     temporary file on the data disk. Exits with 1 if a check fails, or if this node's cluster is unavailable.\n\n\
     If no backup store is set, it checks that of the running daemon. It warns if the daemon has another store or \
     replica than these settings.\n\n\
+    To check `e2d agent`, pass its --data-dir, configuration file or environment variables.\n\n\
     Example:\n  e2d doctor --config /etc/e2d/e2d.toml";
 
 /// Arguments of `doctor`.
@@ -37,13 +39,11 @@ struct ChecksFailedError(Vec<String>);
 impl DoctorArgs {
     /// Runs all checks and prints the results.
     pub fn execute(&self) -> Result<(), Failure> {
-        let mut config = self.run.draft()?.resolve_host(config::default_route_address)?;
-        let is_store_named = self.run.is_store_named()?;
-
         until_interrupted(async {
-            let status = rpc::try_status(&config.site.socket()).await;
-            let mut checks = settings::align(&mut config, is_store_named, status.as_ref().ok());
-            checks.extend(Box::pin(doctor::run(&config, &status)).await);
+            let checks = match Box::pin(agent::check(&self.run)).await? {
+                Some(checks) => checks,
+                None => Box::pin(self.check_supervisor()).await?,
+            };
 
             print(&match self.output {
                 Format::Json => json(&serde_json::json!({ "checks": checks }))?,
@@ -57,6 +57,16 @@ impl DoctorArgs {
                 Err(Failure::failed(ChecksFailedError(failed)).reason(Code::ChecksFailed))
             }
         })
+    }
+
+    async fn check_supervisor(&self) -> Result<Vec<Check>, Failure> {
+        let mut config = self.run.draft()?.resolve_host(config::default_route_address)?;
+        let is_store_named = self.run.is_store_named()?;
+
+        let status = rpc::try_status(&config.site.socket()).await;
+        let mut checks = settings::align(&mut config, is_store_named, status.as_ref().ok());
+        checks.extend(Box::pin(doctor::run(&config, &status)).await);
+        Ok(checks)
     }
 }
 

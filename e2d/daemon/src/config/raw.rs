@@ -163,6 +163,13 @@ impl RawConfig {
         if problems.is_empty() { Ok(warnings) } else { Err(InvalidConfigError { problems }) }
     }
 
+    /// Returns whether a flag, an `E2D_*` variable or the file sets one of these keys.
+    pub(crate) fn sets_any(&self, mut keys: impl Iterator<Item = &'static Decl>) -> bool {
+        let own = Self { etcdctl: Vec::new(), ..self.clone() };
+        let (entries, _) = own.entries().unwrap_or_default();
+        keys.any(|key| !matches!(own.raw_values(key, &entries), Ok(None)))
+    }
+
     fn flag_or_variable_values(&self, key: &'static Decl) -> Result<Option<RawValues>, ConfigError> {
         let mut found = Vec::new();
         for name in key.flags() {

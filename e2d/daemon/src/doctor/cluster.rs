@@ -20,7 +20,7 @@ const START: &str = "start e2d on this node, for example with `systemctl start e
 
 pub(super) async fn run(checks: &mut Checks, config: &Config, status: &Result<StatusReply, AdminCallError>) {
     match status {
-        Ok(reply) => running(checks, reply),
+        Ok(reply) => running(checks, NAME, reply),
         Err(AdminCallError::Down { source, .. }) if source.kind() == ErrorKind::PermissionDenied => {
             checks.warn(
                 NAME,
@@ -35,10 +35,10 @@ pub(super) async fn run(checks: &mut Checks, config: &Config, status: &Result<St
     }
 }
 
-fn running(checks: &mut Checks, reply: &StatusReply) {
+pub(super) fn running(checks: &mut Checks, name: &str, reply: &StatusReply) {
     let Health { state, reason, message, next } = health::assess(reply, Timestamp::now());
     if state == health::HEALTHY {
-        return checks.ok(NAME, message);
+        return checks.ok(name, message);
     }
     let detail = format!("{state}: {reason}: {message}");
     let fix = match fix::list(reply, Timestamp::now()).into_iter().find(|fix| fix.reason == reason) {
@@ -48,9 +48,9 @@ fn running(checks: &mut Checks, reply: &StatusReply) {
         _ => format!("see `e2d status`; next: {next}"),
     };
     if state == health::DEGRADED {
-        checks.warn(NAME, detail, &fix);
+        checks.warn(name, detail, &fix);
     } else {
-        checks.fail(NAME, detail, &fix);
+        checks.fail(name, detail, &fix);
     }
 }
 

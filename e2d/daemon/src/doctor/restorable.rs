@@ -1,10 +1,10 @@
 //! Checks what a restore from a store would get, and compares that with what the daemon reports.
 
 use super::Checks;
-use crate::config::{Config, StoreAccess};
+use crate::config::{Replica, Site, StoreAccess};
 use crate::proto::StatusReply;
 use crate::store;
-use e2d_backup::catalogue;
+use e2d_backup::catalogue::{self, ListedSnapshot};
 use e2d_backup::choice::{SelectionCriteria, Trust, choose};
 use e2d_backup::delta::Stream;
 use e2d_backup::lineage;
@@ -44,13 +44,13 @@ impl StoreAudit {
 }
 
 /// `status` must be from before this call, so that the stores should have all that it reports.
-pub(super) async fn run(checks: &mut Checks, config: &Config, status: Option<&StatusReply>) {
+pub(super) async fn run(checks: &mut Checks, site: &Site, replica: Option<&Replica>, status: Option<&StatusReply>) {
     // The replica is read first, so that the primary store should have all that it has.
-    let replica = match &config.cluster.replica {
+    let replica = match replica {
         Some(replica) => read(&replica.access).await,
         None => None,
     };
-    let mut primary = read(&config.site.store_access()).await;
+    let mut primary = read(&site.store_access()).await;
 
     let mut primary_fix = PRIMARY_FIX.to_owned();
     if let (Some(Ok(primary)), Some(Ok(replica))) = (&mut primary, &replica)
@@ -114,7 +114,9 @@ async fn inspect(KeyedStore { store, keys }: &KeyedStore, lineage: &[u8]) -> Res
     let epoch = Some((lineage.lineage, lineage.epoch));
     let contents = catalogue::read(store, keys).await?;
     let criteria = SelectionCriteria::of(&lineage, &contents, Trust::Verified);
-    let Some(latest) = choose(&contents, &criteria).chosen else {
+    // An agent's earlier epochs are other histories.
+    let is_in_history = |listed: &&ListedSnapshot| !lineage.is_agent() || listed.stream().epoch == lineage.epoch;
+    let Some(latest) = choose(&contents, &criteria).chosen.filter(is_in_history) else {
         let damage = Some("there is no verified snapshot".to_owned());
         return Ok(StoreAudit {
             epoch,

@@ -36,9 +36,13 @@ pub(super) async fn run(checks: &mut Checks, config: &Config) {
         }
     }
     if let Some(replica) = &config.cluster.replica {
-        checks.0.extend(access(site, replica).await.0.into_iter().map(for_replica));
-        contents(checks, site, primary, replica).await;
+        check_replica(checks, site, primary, replica).await;
     }
+}
+
+pub(super) async fn check_replica(checks: &mut Checks, site: &Site, primary: KeyedStore, replica: &Replica) {
+    checks.0.extend(access(site, replica).await.0.into_iter().map(for_replica));
+    contents(checks, site, primary, replica).await;
 }
 
 /// Runs the primary store's checks on the replica.

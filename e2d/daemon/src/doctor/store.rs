@@ -2,7 +2,7 @@
 
 use super::{Checks, grant};
 use crate::config::store::StoreUrl;
-use crate::config::{Config, Site, StoreAccess};
+use crate::config::{Site, StoreAccess};
 use crate::store;
 use camino::Utf8Path;
 use e2d_aws::S3Store;
@@ -17,8 +17,7 @@ const KEY_FIX: &str = "check --snapshot-key-file, --snapshot-passphrase-file and
 
 /// Adds the backup store checks of `e2d doctor`: the master keys load, the store is accessible and is not a replica,
 /// and its snapshots can be opened. Of the snapshot problems, only the most severe is reported.
-pub(super) async fn run(checks: &mut Checks, config: &Config) {
-    let site = &config.site;
+pub(super) async fn run(checks: &mut Checks, site: &Site, lifecycle: RuleMode) {
     let keys = backup_keys(checks, &site.store_access(), KEY_FIX).await;
 
     let is_readable = match &site.store {
@@ -26,9 +25,7 @@ pub(super) async fn run(checks: &mut Checks, config: &Config) {
             return checks.warn(NAME, "not configured, so backups are disabled", "set --snapshot-url");
         }
         StoreUrl::Folder(path) => directory(checks, site, path),
-        StoreUrl::Bucket(name) => {
-            bucket(checks, &store::bucket(&site.store_access(), name), config.snapshots.lifecycle).await
-        }
+        StoreUrl::Bucket(name) => bucket(checks, &store::bucket(&site.store_access(), name), lifecycle).await,
     };
     // The remaining checks need both the store and the keys. The checks above have recorded their own failures.
     let (true, Some(keys), Ok(Some(store))) = (is_readable, keys, store::open(site)) else { return };

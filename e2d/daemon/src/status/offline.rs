@@ -10,7 +10,7 @@ use crate::config::Site;
 use crate::config::store::StoreUrl;
 use crate::disk::files::{self, StateFiles};
 use crate::disk::{inspect, mount};
-use crate::proto::{StatusReply, Store};
+use crate::proto::{AGENT_PHASE, StatusReply, Store};
 use crate::store::{classify_error, snapshots};
 use camino::Utf8Path;
 use e2d_backup::{catalogue, lineage};
@@ -49,6 +49,13 @@ pub(crate) async fn collect(site: &Site, is_store_known: bool, cause: Code) -> O
     let (store, stored_lineage) = read_store(&Site { store: url.clone(), ..site.clone() }).await.unzip();
     let mut reply = tokio::task::spawn_blocking(move || read_disk(&data_dir, &url)).await.ok()?;
 
+    let stored_lineage = stored_lineage.flatten();
+    if crate::agent_store::is_data_dir(&site.data_dir) {
+        AGENT_PHASE.clone_into(&mut reply.phase);
+        "unknown".clone_into(&mut reply.etcd);
+        reply.lineage = stored_lineage.as_ref().map(convert::lineage);
+    }
+
     let cause = match (unmounted, cause) {
         // A daemon that waits for its disk has no socket, and an empty mount point reveals nothing about the data.
         (Some(missing), _) => {
@@ -56,6 +63,7 @@ pub(crate) async fn collect(site: &Site, is_store_known: bool, cause: Code) -> O
             let message = format!("the data disk is not mounted: {missing}; e2d waits for it before starting etcd");
             condition(Run::DataDiskMissing, message)
         }
+        (None, Code::DaemonDown) if reply.is_agent() => condition(cause, "`e2d agent` is not running on this node"),
         (None, Code::DaemonDown) => condition(cause, "e2d is not running; this node does no backups or repairs"),
         (None, Code::SocketAccessDenied) => condition(cause, "permission denied on the daemon's socket"),
         (None, _) => condition(cause, "the daemon accepts connections but does not respond"),
@@ -68,7 +76,7 @@ pub(crate) async fn collect(site: &Site, is_store_known: bool, cause: Code) -> O
 
     // `read_disk` has already reported an unreadable file.
     let recall = disk::recall(&site.data_dir).unwrap_or_default();
-    let (recorded, source) = members(&recall, stored_lineage.flatten().as_ref());
+    let (recorded, source) = members(&recall, stored_lineage.as_ref());
     let members = recorded.iter().map(convert::remembered).collect();
     let waits = reply.waiting.iter().map(|wait| wait.message.clone()).collect();
     Some((StatusReply { members, store, waits, ..reply }, source))

@@ -157,6 +157,10 @@ impl Lines {
     /// instead.
     fn node(&mut self, reply: &StatusReply) {
         let StatusReply { node, name, phase, etcd_version, role, term, index, revision, .. } = reply;
+        if reply.down && reply.is_agent() {
+            self.daemon(reply);
+            return self.add("agent", "down; other agents may still write backups");
+        }
         if reply.down {
             self.daemon(reply);
             self.add("node", &if node.is_empty() { "no node ID".to_owned() } else { format!("{node} ({phase})") });

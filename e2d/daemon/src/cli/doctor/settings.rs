@@ -2,8 +2,8 @@
 //!
 //! The daemon reports only their URLs. Master keys and credentials always come from the command's own settings.
 
-use crate::config::Config;
 use crate::config::store::{self, StoreUrl};
+use crate::config::{AgentConfig, Config, Replica};
 use crate::doctor::{Check, Status};
 use crate::proto::StatusReply;
 use camino::Utf8Path;
@@ -29,7 +29,20 @@ pub(super) fn align(config: &mut Config, is_store_named: bool, daemon: Option<&S
 
     let mut checks = Vec::new();
     checks.extend(align_primary(config, is_store_named, primary.map_or(NO_STORE, |primary| &primary.url)));
-    checks.extend(compare_replica(config, replica.map_or(NO_STORE, |replica| &replica.url)));
+    checks.extend(compare_replica(config.cluster.replica.as_ref(), replica.map_or(NO_STORE, |replica| &replica.url)));
+    checks
+}
+
+/// Returns a warning for each store that differs from the running agent's.
+pub(super) fn compare_agent(config: &AgentConfig, agent: &StatusReply) -> Vec<Check> {
+    let Some(primary) = &agent.store else { return Vec::new() };
+    let replica_url = primary.replica.as_ref().map_or(NO_STORE, |replica| &replica.url);
+
+    let mut checks = Vec::new();
+    if !store::parse(&primary.url).is_ok_and(|url| is_same(&url, &config.site.store)) {
+        checks.push(warning("store settings", difference("backup store", &primary.url, &config.site.store)));
+    }
+    checks.extend(compare_replica(config.replica.as_ref(), replica_url));
     checks
 }
 
@@ -51,8 +64,8 @@ fn align_primary(config: &mut Config, is_store_named: bool, daemon_url: &str) ->
     Some(warning("store settings", detail))
 }
 
-fn compare_replica(config: &Config, daemon_url: &str) -> Option<Check> {
-    let configured = config.cluster.replica.as_ref().map_or(&StoreUrl::None, |replica| &replica.access.url);
+fn compare_replica(replica: Option<&Replica>, daemon_url: &str) -> Option<Check> {
+    let configured = replica.map_or(&StoreUrl::None, |replica| &replica.access.url);
     if store::parse(daemon_url).is_ok_and(|url| is_same(&url, configured)) {
         return None;
     }
