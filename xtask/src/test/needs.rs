@@ -23,6 +23,7 @@ type Tests = (&'static str, &'static str);
 
 const ADDONS: Tests = ("control-plane::addons_cli", "netns::");
 const AGENT: Tests = ("e2d-tests-etcd::agent", "");
+const AGENT_RELEASES: Tests = ("e2d-tests-etcd::agent", "released_supervisors");
 const NODES: Tests = ("control-plane::nodes", "netns::");
 const STACK: Tests = ("e2d-tests-stack::netns", "");
 const LIFECYCLE: Tests = ("e2d-tests-stack::netns", "lifecycle::|migration::|a_single_controller");
@@ -155,9 +156,9 @@ const NEEDS: &[(Need, &[Tests])] = &[
     (Need::Part(Part::Traefik), &[WORKLOADS, SERVING]),
     (
         Need::Part(Part::ReleasedE2d),
-        &[("e2d-tests-etcd::netns", "status_page::|previous_release|previous_e2d_release")],
+        &[AGENT_RELEASES, ("e2d-tests-etcd::netns", "status_page::|previous_release|previous_e2d_release")],
     ),
-    (Need::Part(Part::ReleasedPackages), &[("e2d-tests-kube::", "released_packages_upgrade")]),
+    (Need::Part(Part::ReleasedPackages), &[("e2d-tests-kube::", "released_packages_upgrade"), AGENT_RELEASES]),
     (Need::Part(Part::Helm), &[ADDONS, CHART, UNINSTALL, ("e2d-tests-kube::", "each_kind_of_undo")]),
     (Need::Part(Part::SealedSecrets), &[UNINSTALL]),
     (Need::Part(Part::Chromium), &[("e2d-tests-etcd::netns", "status_page::")]),

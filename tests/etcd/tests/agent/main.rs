@@ -6,3 +6,4 @@ mod continuity;
 mod driver;
 mod oracle;
 mod seeded;
+mod store;

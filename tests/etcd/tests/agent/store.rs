@@ -1,0 +1,3 @@
+//! The agent's backup store: its epochs, its owner and its writer.
+
+mod slow;
