@@ -25,6 +25,8 @@ pub struct Audit {
     pub revision: Option<Revision>,
     /// Why a later backup that the store lists cannot be used.
     pub damage: Option<String>,
+    /// The highest revision after the snapshot that is in two deltas. The audit does not check that they agree.
+    pub overlap: Option<Revision>,
 }
 
 /// How thoroughly deltas are checked.
@@ -94,12 +96,13 @@ impl Auditor {
         let choice = choose(snapshots, &criteria);
         let skipped = choice.passed_over.first().map(|skipped| format!("snapshot {}: {}", skipped.name, skipped.why));
         let Some(base) = choice.chosen.filter(|listed| listed.stream() == stream) else {
-            return Ok(Audit { revision: None, damage: skipped });
+            return Ok(Audit { revision: None, damage: skipped, overlap: None });
         };
 
         let (intact, unusable) = self.intact_deltas(stream, base.revision(), depth).await?;
+        let overlap = intact.windows(2).filter(|pair| pair[1].follows < pair[0].last).map(|pair| pair[0].last).max();
         let reaches = Chain::find(intact, base.revision(), Revision(i64::MAX)).reaches;
-        Ok(Audit { revision: Some(reaches), damage: unusable.map(|error| chain(&error)).or(skipped) })
+        Ok(Audit { revision: Some(reaches), damage: unusable.map(|error| chain(&error)).or(skipped), overlap })
     }
 
     /// Lists the readable deltas that extend past a revision, and returns the error of one that is not.

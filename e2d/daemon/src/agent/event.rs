@@ -7,6 +7,7 @@ use crate::engine::drill::Drilled;
 use crate::engine::poller::Polled;
 use crate::engine::progress::DeltaProgress;
 use crate::source::{Connection, Observation};
+use e2d_core::base::id::Revision;
 use e2d_core::base::time::Moment;
 use e2d_core::decision::action::Action;
 use e2d_core::state::lineage::Lineage;
@@ -37,6 +38,7 @@ pub(super) enum SessionEvent {
     Opened {
         lineage: Box<Lineage>,
         began: Option<String>,
+        proved: Option<Revision>,
     },
     OpenFailed(Problem),
     /// The binaries for restore drills, or why there are none.

@@ -31,6 +31,10 @@ pub(super) struct State {
     pub(super) stored: Option<Seen<Stored>>,
     /// The revision that a restore of the current epoch would reach.
     pub(super) backed_up: Option<Revision>,
+    /// The revision at which the session compared etcd with the backups. `None` if it began the epoch.
+    pub(super) proved: Option<Revision>,
+    /// The highest revision that the session's last audit found in two deltas.
+    pub(super) overlap: Option<Revision>,
     pub(super) known_break: Option<Break>,
     pub(super) open_failure: Option<OpenFailure>,
     /// When a stop was requested, and etcd's revision at that time.
@@ -132,6 +136,9 @@ fn end_cause(state: &State, session: SessionState) -> Option<&'static str> {
     }
 
     // A former writer's upload can arrive after the proof, with revisions that a restore of etcd has discarded.
+    if state.overlap > state.proved {
+        return Some("another writer's delta arrived after the comparison with etcd");
+    }
     let revision = state.revision?;
     let is_store_ahead = revision.at > stored.at && revision.value < stored.value.reaches;
     is_store_ahead.then_some("the backups are ahead of etcd")
@@ -239,5 +246,15 @@ pub(super) mod tests {
         assert_eq!(next_step(&stopped(51, 99)), None);
         assert_eq!(next_step(&stopped(51, 90)), Some(Step::Exit));
         assert_eq!(next_step(&State { term: None, ..stopped(51, 99) }), Some(Step::Exit));
+    }
+
+    /// S28
+    #[test]
+    fn overlapping_deltas_end_the_session_unless_the_proof_covered_them() {
+        let step = |overlap| next_step(&State { proved: Some(Revision(40)), overlap, ..writer() });
+
+        assert_eq!(step(None), None);
+        assert_eq!(step(Some(Revision(40))), None);
+        assert!(matches!(step(Some(Revision(41))), Some(Step::EndSession(_))));
     }
 }

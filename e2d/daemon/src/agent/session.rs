@@ -149,7 +149,8 @@ async fn open_epoch(
         (Some(current), _) => match continuity::prove(connection, store, keys, current, state_dir).await {
             Ok(Verdict::Continuous(revision)) => {
                 tracing::info!(%revision, "etcd has the same keys as the backups");
-                return Ok(SessionEvent::Opened { lineage: Box::new(current.clone()), began: None });
+                let lineage = Box::new(current.clone());
+                return Ok(SessionEvent::Opened { lineage, began: None, proved: Some(revision) });
             }
             Ok(Verdict::Broken(discontinuity)) => discontinuity.to_string(),
             Err(error) => return Err(Problem::new(Code::ContinuityUnknown, chain(&error))),
@@ -157,7 +158,7 @@ async fn open_epoch(
     };
 
     let lineage = opened.begin_epoch(&**store, context.node, &why).await.map_err(store_problem)?;
-    Ok(SessionEvent::Opened { lineage: Box::new(lineage), began: Some(why) })
+    Ok(SessionEvent::Opened { lineage: Box::new(lineage), began: Some(why), proved: None })
 }
 
 /// Applies the three actions that only read etcd (S27).

@@ -4,6 +4,7 @@ use super::Engine;
 use e2d_backup::catalogue::Reader;
 use e2d_backup::delta::Stream;
 use e2d_backup::restorable::{Audit, Auditor, Depth};
+use e2d_core::base::id::Revision;
 use e2d_core::base::time::Moment;
 use e2d_core::protocol::audit::Duty;
 use e2d_core::state::local_state::Membership;
@@ -30,6 +31,12 @@ pub(crate) struct Audited {
     pub(super) duty: Box<Duty>,
     pub(super) at: Moment,
     pub(super) result: Result<Audit, String>,
+}
+
+impl Audited {
+    pub(crate) fn overlap(&self) -> Option<Revision> {
+        self.result.as_ref().ok()?.overlap
+    }
 }
 
 /// Runs audits until the driver exits.

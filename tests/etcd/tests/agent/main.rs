@@ -4,6 +4,7 @@ mod backups;
 mod connection;
 mod continuity;
 mod driver;
+mod late_upload;
 mod oracle;
 mod seeded;
 mod store;

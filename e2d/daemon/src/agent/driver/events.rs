@@ -43,7 +43,11 @@ impl Driver {
     pub(super) async fn on_session_event(&mut self, event: SessionEvent) {
         self.read_clock();
         match event {
-            SessionEvent::Opened { lineage, began } => self.on_opened(*lineage, began),
+            SessionEvent::Opened { lineage, began, proved } => {
+                self.state.proved = proved;
+                self.state.overlap = None;
+                self.on_opened(*lineage, began);
+            }
             SessionEvent::OpenFailed(problem) => self.on_open_failed(problem).await,
             SessionEvent::DrillTools(tools) => {
                 if let Err(why) = &tools {
@@ -60,6 +64,7 @@ impl Driver {
             }
             SessionEvent::Deltas(report) => progress::on_delta(&mut self.world, &mut self.numbers, report),
             SessionEvent::Audited(audited) => {
+                self.state.overlap = audited.overlap();
                 let needs_poll = self.backups.on_audit(&mut self.world, audited);
                 if needs_poll {
                     self.polling.requested += 1;
