@@ -25,6 +25,10 @@ fn fix(reason: String, reply: &StatusReply) -> Option<Fix> {
     if reason == Run::EtcdCrashLoop.to_string() && full_disk::is_cause(reply) {
         return Some(Fix { reason, message: full_disk::FIX.to_owned(), command: String::new() });
     }
+    if reason == super::code::Code::DaemonDown.to_string() && reply.is_agent() {
+        return Some(Fix { reason, message: "start `e2d agent` on this node".to_owned(), command: String::new() });
+    }
+
     let row = remedy::of(&reason)?;
     // The condition under which to run the command, and the command; `None` if no command would help.
     let command = match row.remedy {

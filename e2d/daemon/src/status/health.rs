@@ -273,6 +273,8 @@ fn next_command(condition: &Condition, reply: &StatusReply) -> &'static str {
         "e2d recover  # dry run; first try to restart the unreachable nodes"
     } else if core(&[Core::DataCorrupt, Core::DiskMoved, Core::DiskRolledBack]) && reply.recovery.is_some() {
         "e2d recover  # dry run"
+    } else if reply.down && reply.is_agent() {
+        "systemctl status e2d-agent  # or check its Pod"
     } else {
         listed_next(&condition.reason).unwrap_or(if reply.down { "systemctl status e2d" } else { WHY })
     }
