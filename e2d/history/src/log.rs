@@ -45,9 +45,10 @@ impl History {
     pub async fn log_start_at(&mut self, time: Timestamp) -> Result<Revision, HistoryError> {
         match self.point_at(Some(time)).await {
             Err(HistoryError::NotCovered { .. }) if time < self.inventory.latest()?.time => {
+                let is_first_epoch = self.agent_epoch.is_none_or(|epoch| epoch.0 == 1);
                 match self.log_start().await? {
                     // The cluster is younger than that, and the log has all its changes.
-                    start @ Revision(1) if time < self.inventory.snapshots[0].time => Ok(start),
+                    start @ Revision(1) if is_first_epoch && time < self.inventory.snapshots[0].time => Ok(start),
                     start => Err(HistoryError::BeforeLog { time, start }),
                 }
             }
