@@ -44,6 +44,7 @@ fn readers_never_mix_epochs_with_the_same_revisions() -> Result<()> {
     }
     assert_refused(e2d(&format!("keys list --at {between}")), "`--revision 4`")?;
     assert_refused(e2d("keys log key --revision 3"), "EpochUnavailable")?;
+    assert_refused(e2d("keys log key --since 1h --epoch latest"), "HistoryUnavailable")?;
     ensure!(e2d("keys log key")?["to_revision"] == 2 && e2d("keys log key --epoch 1")?["to_revision"] == 4);
     ensure!(e2d("keys diff key --revision 3")?["keys"][0]["change"] == "changed");
     ensure!(e2d("keys usage")?["revision"] == 2);
@@ -94,7 +95,10 @@ fn status_doctor_and_the_page_describe_a_stopped_agent() -> Result<()> {
     let doctor = run("doctor")?;
     ensure!(doctor.contains("store owner") && doctor.contains("revision 2") && !doctor.contains("FAIL"), "{doctor}");
     run("report page.html")?;
-    ensure!(fs_err::read_to_string(cluster.base.dir().join("page.html"))?.contains("<svg"));
+    let page = fs_err::read_to_string(cluster.base.dir().join("page.html"))?;
+    for part in ["<svg", "e2d restore --into", "systemctl status e2d-agent"] {
+        ensure!(page.contains(part), "{part}");
+    }
 
     cluster.via_store(&["doctor"])?;
     assert_refused(cluster.via_store(&words("doctor --required-cluster-size 1")), "store owner")?;
