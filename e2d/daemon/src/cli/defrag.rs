@@ -1,12 +1,11 @@
 //! `e2d defrag`: defragments etcd members, one at a time.
 
-use super::exit::{Exit, Failure};
+use super::exit::Failure;
 use super::output::print;
 use super::progress::Progress;
 use super::rpc;
 use super::site::SiteArgs;
 use crate::admin::Target;
-use crate::code::Code;
 use crate::proto::{DefragmentRequest, StatusRequest};
 use clap::Args;
 use e2d_core::base::id::MemberId;
@@ -35,9 +34,7 @@ impl DefragArgs {
             let request = Target::Leader.request(StatusRequest {});
             let mut status = rpc::call(&self.site, async |mut client| client.status(request).await)?;
             if status.is_agent() {
-                let error = "this is `e2d agent`, which only backs up etcd".into();
-                let failure = Failure::boxed(Exit::Failed, error, Some("use `etcdctl defrag`".to_owned()));
-                return Err(failure.reason(Code::AgentUnsupported));
+                return Err(rpc::unsupported_by_agent("use `etcdctl defrag`"));
             }
 
             status.members.sort_by_key(|member| member.name == status.name);

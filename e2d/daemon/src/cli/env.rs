@@ -61,6 +61,11 @@ impl EnvArgs {
 
         let socket = self.site.socket(&access.site);
         let endpoints = match rpc::block_on(rpc::status(&socket)) {
+            Ok(reply) if reply.is_agent() => {
+                return Err(rpc::unsupported_by_agent(
+                    "give etcdctl the endpoints and certificates that the agent has",
+                ));
+            }
             Ok(reply) => {
                 // If this command was given no CA, use the daemon's TLS files.
                 if let (None, Some(files)) = (&access.authority, &reply.client_files) {

@@ -73,6 +73,12 @@ pub(super) fn timed_out(timeout: Duration, state: &str) -> Failure {
     Failure::with_hint(Exit::TryAgain, error, hint).reason(Code::RequestTimedOut)
 }
 
+/// Builds the failure of a command that needs an etcd that e2d runs.
+pub(super) fn unsupported_by_agent(hint: &str) -> Failure {
+    let error = DaemonError("this is `e2d agent`, which only backs up etcd".to_owned());
+    Failure::failed_with_hint(error, hint).reason(crate::code::Code::AgentUnsupported)
+}
+
 /// Fetches the daemon's status.
 pub(super) async fn status(socket: &Utf8Path) -> Result<StatusReply, Failure> {
     try_status(socket).await.map_err(failure)

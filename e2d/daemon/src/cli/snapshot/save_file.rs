@@ -1,10 +1,12 @@
 //! `e2d snapshot save FILE`: writes a snapshot of the local etcd to a file, as etcdctl does. It needs no backup store.
 
 use super::progress::with_progress;
+use crate::agent_store;
 use crate::auth;
 use crate::cli::code::CoreCode;
 use crate::cli::exit::{Exit, Failure};
 use crate::cli::output::{Format, json, note, print};
+use crate::cli::rpc;
 use crate::config::Site;
 use camino::{Utf8Path, Utf8PathBuf};
 use clap::{Arg, ArgMatches, Args, Command, FromArgMatches, value_parser};
@@ -63,6 +65,10 @@ enum SaveError {
 }
 
 pub(super) async fn save(site: &Site, path: &Utf8Path, format: Format) -> Result<(), Failure> {
+    if agent_store::is_data_dir(&site.data_dir) {
+        return Err(rpc::unsupported_by_agent("use `e2d snapshot export`, or `etcdctl snapshot save`"));
+    }
+
     let report = |span: &str| note(&format!("saving the snapshot ({span} elapsed)"));
     let Facts { revision, keys, .. } = with_progress(Box::pin(write(site, path)), report).await.map_err(|error| {
         let (exit, hint) = match &error {

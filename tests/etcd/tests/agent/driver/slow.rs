@@ -42,9 +42,19 @@ fn only_the_writer_saves_snapshots_and_no_agent_changes_the_cluster() -> Result<
     ensure!(cluster.via_agent(1, &["snapshot", "save"])?["revision"] == revision);
     check_refusal(&cluster, 2, &["snapshot", "save"], "the writer, agent1")?;
 
-    for command in
-        ["pause --yes", "resume", "recover", "defrag", "step-down", "take-over", "release", "resize 3", "upgrade 3.7"]
-    {
+    for command in [
+        "pause --yes",
+        "resume",
+        "recover",
+        "defrag",
+        "env",
+        "snapshot save file.db",
+        "step-down",
+        "take-over",
+        "release",
+        "resize 3",
+        "upgrade 3.7",
+    ] {
         check_refusal(&cluster, 1, &command.split(' ').collect::<Vec<_>>(), "AgentUnsupported")?;
     }
 
