@@ -34,7 +34,11 @@ use replica::Replicator;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::{Mutex, SemaphorePermit, watch};
+use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
+
+/// The delta interval while the driver waits for the last delta.
+const STOPPING_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The etcd member that is backed up. The engine only reads from it.
 pub(crate) trait Etcd: Send + Sync {
@@ -66,6 +70,8 @@ pub(crate) struct Engine {
     pub(crate) degraded: Arc<Degraded>,
     /// The origin of [`Self::now`].
     pub(crate) started: Instant,
+    /// Cancelled by a driver that waits for the last delta before it exits.
+    pub(crate) stopping: CancellationToken,
     auditor: Arc<Auditor>,
     /// Keeps the listing cursors between prunes.
     pruner: Mutex<Pruner>,
@@ -89,6 +95,7 @@ impl Engine {
             state_dir,
             degraded: Arc::default(),
             started: Instant::now(),
+            stopping: CancellationToken::new(),
             pruner: Mutex::default(),
         })
     }

@@ -9,7 +9,7 @@
 //! writer exactly one revision behind a compaction could miss it. This was observed with plain etcd, never in a delta.
 
 use super::progress::DeltaProgress;
-use super::{Engine, Etcd};
+use super::{Engine, Etcd, STOPPING_INTERVAL};
 use crate::code::Code;
 use e2d_backup::database::{Lease, Position, Record};
 use e2d_backup::delta::{self, Delta, EncodedDelta, RevisionDigest, Stream, WriteError, Writer};
@@ -27,6 +27,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
 use tokio_util::task::AbortOnDropHandle;
 
 /// The shortest delay before a failed session restarts, and the longest between upload attempts.
@@ -161,6 +162,7 @@ struct Session {
     /// The stored digest of the revision at which this session resumes.
     stored: Option<Digest>,
     interval: Duration,
+    stopping: CancellationToken,
     size_bytes: usize,
     leases: HashSet<i64>,
     batch: Batch,
@@ -233,6 +235,7 @@ impl Session {
             recording,
             stored: end.joint,
             interval: snapshots.delta_interval,
+            stopping: engine.stopping.clone(),
             size_bytes: snapshots.delta_bytes,
             leases: HashSet::new(),
             batch: Batch::after(&joint),
@@ -266,6 +269,10 @@ impl Session {
                     // Best effort: the next writer uploads whatever is missing.
                     let _ = tokio::time::timeout(FLUSH_TIMEOUT, self.upload_once()).await;
                     return SessionEnd::Cancelled;
+                }
+                () = self.stopping.cancelled(), if self.interval > STOPPING_INTERVAL => {
+                    self.interval = STOPPING_INTERVAL;
+                    continue;
                 }
                 () = upload_timer => self.upload(events, wanted).await,
                 revision = self.changes.next() => match revision {

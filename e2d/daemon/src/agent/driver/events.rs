@@ -171,6 +171,7 @@ impl Driver {
     async fn on_stop(&mut self) {
         tracing::info!("stopping");
         self.world.on_stop_requested();
+        self.context.engine.stopping.cancel();
 
         let mut revision = self.state.revision.map(|seen| seen.value);
         let connection = self.context.connection.borrow().clone();
