@@ -42,7 +42,8 @@ const STOPPING_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The etcd member that is backed up. The engine only reads from it.
 pub(crate) trait Etcd: Send + Sync {
-    /// Whether another program runs this etcd, so that the installed binaries may be of another patch release.
+    /// Whether another program runs this etcd. The installed binaries may then be of another patch release, and a
+    /// change of writer takes longer.
     const IS_FOREIGN: bool = false;
 
     fn client(&self) -> impl Future<Output = Result<Client, CallError>> + Send;

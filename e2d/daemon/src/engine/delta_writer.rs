@@ -38,6 +38,8 @@ const MAX_START_DELAY: Duration = Duration::from_secs(30);
 const UNREADABLE_GRACE: Duration = Duration::from_secs(5);
 /// The timeout for uploading the pending batch when the writer is stopped.
 const FLUSH_TIMEOUT: Duration = Duration::from_secs(5);
+/// How long the first delta collects changes that are already overdue.
+const CATCH_UP_INTERVAL: Duration = Duration::from_millis(100);
 /// The size limit of the cache of leases that are already stored.
 const MAX_LEASES: usize = 100_000;
 /// The TTL in seconds stored for a lease that expired before it was queried.
@@ -162,6 +164,8 @@ struct Session {
     /// The stored digest of the revision at which this session resumes.
     stored: Option<Digest>,
     interval: Duration,
+    /// Whether the batch has changes that already waited for an agent's election and proof.
+    is_overdue: bool,
     stopping: CancellationToken,
     size_bytes: usize,
     leases: HashSet<i64>,
@@ -197,9 +201,9 @@ impl Session {
     ///
     /// `is_new_chain` means that the caller has given up on the stored deltas. Otherwise, deltas that cannot be
     /// decrypted fail with [`SessionEnd::Unreadable`].
-    async fn begin(
+    async fn begin<E: Etcd>(
         engine: &Engine,
-        etcd: &impl Etcd,
+        etcd: &E,
         recording: DeltaStream,
         is_new_chain: bool,
     ) -> Result<Self, SessionEnd> {
@@ -218,6 +222,7 @@ impl Session {
         };
 
         let client = etcd.client().await?;
+        let is_overdue = E::IS_FOREIGN && client.status().await?.revision > end.revision;
         let changes = client.follow(end.revision).await?;
         let writer = Writer::new(store.clone(), keys, stream, Nonce(rand::random())).await?;
         // Audits then detect if the store loses the key that encrypts this session's deltas.
@@ -235,6 +240,7 @@ impl Session {
             recording,
             stored: end.joint,
             interval: snapshots.delta_interval,
+            is_overdue,
             stopping: engine.stopping.clone(),
             size_bytes: snapshots.delta_bytes,
             leases: HashSet::new(),
@@ -255,7 +261,8 @@ impl Session {
         wanted: &mut RecordingReceiver,
     ) -> SessionEnd {
         loop {
-            let upload_at = self.batch.since.map(|since| since + self.interval);
+            let interval = if self.is_overdue { self.interval.min(CATCH_UP_INTERVAL) } else { self.interval };
+            let upload_at = self.batch.since.map(|since| since + interval);
             let upload_timer = async {
                 match upload_at {
                     Some(upload_at) => tokio::time::sleep_until(upload_at).await,
@@ -424,6 +431,7 @@ impl Session {
         }
 
         self.batch = Batch::after(&self.joint);
+        self.is_overdue = false;
         Ok(())
     }
 

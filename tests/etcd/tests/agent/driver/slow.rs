@@ -1,7 +1,7 @@
 //! The status, the admin socket, the probes and the drills of running agents.
 
 use anyhow::{Context as _, Result, ensure};
-use e2d_testkit::{LogGate, run_command};
+use e2d_testkit::{LogGate, run_command, wait_until};
 use e2d_tests_etcd::{PlainCluster, Setup, WAIT_TIMEOUT};
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
@@ -149,5 +149,21 @@ fn drill_compares_the_keys_if_another_patch_release_is_installed() -> Result<()>
     cluster.start_agent(1, &["--drill-interval=10s", "--etcd-bin-dir", binaries.as_str()])?;
     let status = cluster.wait_for_status(1, "a drill", |status| status["store"]["drill"].is_object())?;
     ensure!(status["store"]["drill"]["fault"] == "", "{status}");
+    cluster.finish(&LogGate::new())
+}
+
+#[test]
+fn new_writer_uploads_the_missed_writes_without_waiting_for_the_delta_interval() -> Result<()> {
+    let mut cluster = Setup::new("agent_overdue", 1).plain()?;
+    cluster.start_agent(1, &[])?;
+    cluster.wait_healthy(1)?;
+    cluster.stop_agent(1)?;
+
+    cluster.put("missed", "1")?;
+    cluster.start_agent(2, &["--delta-interval=5m"])?;
+    let deltas = cluster.base.dir().join("store/segments");
+    wait_until(WAIT_TIMEOUT, "a delta", || Ok(deltas.exists()))?;
+
+    cluster.wait_for_backup_of("missed", "1")?;
     cluster.finish(&LogGate::new())
 }
