@@ -156,7 +156,11 @@ fn drill_detects_a_backup_that_differs_from_the_cluster() -> Result<()> {
         "the differing snapshot still counts as verified: {list:#}"
     );
     cluster.wait_status(0, "a drill of the new snapshot to pass", |status| drill_passed(status, 3))?;
-    cluster.finish(&base_log_gate().allow(FAILED, "the test corrupts the member's database"))
+
+    let log_gate = base_log_gate()
+        .allow(FAILED, "the test corrupts the member's database")
+        .allow("BackupsIncomplete", "an audit between the failed drill and the next snapshot finds none verified");
+    cluster.finish(&log_gate)
 }
 
 /// S19: an interrupted drill leaves no copy of the database. A graceful stop does not wait for the drill, and removes
