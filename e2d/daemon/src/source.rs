@@ -6,11 +6,13 @@
 //! Limitation: a gRPC proxy hides restarts. A TCP load balancer does not.
 
 mod agreement;
+mod auth;
 pub(crate) mod continuity;
 mod error;
 mod member;
 mod transport;
 
+pub(crate) use auth::AuthReader;
 pub(crate) use error::SourceError;
 pub(crate) use transport::certificates;
 

@@ -200,6 +200,8 @@ impl Driver {
     async fn end_session(&mut self, why: &str) {
         let was_open = self.state.session.take().is_some_and(|session| session.claim.is_some());
         let Some(session) = self.session.take() else { return };
+        self.world.etcd.auth = None;
+
         for request in session.end().await.into_iter().chain(self.queued.drain(..)) {
             requests::interrupt(request, why);
         }

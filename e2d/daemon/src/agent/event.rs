@@ -10,6 +10,7 @@ use crate::source::{Connection, Observation};
 use e2d_core::base::id::Revision;
 use e2d_core::base::time::Moment;
 use e2d_core::decision::action::Action;
+use e2d_core::state::auth::AuthState;
 use e2d_core::state::lineage::Lineage;
 use e2d_etcd::programs::Alternatives;
 use e2d_terminal::exit::Failure;
@@ -43,6 +44,8 @@ pub(super) enum SessionEvent {
     OpenFailed(Problem),
     /// The binaries for restore drills, or why there are none.
     DrillTools(Result<Arc<Alternatives>, String>),
+    /// etcd's auth state, or why it cannot be read.
+    Auth(Result<AuthState, String>),
     Deltas(DeltaProgress),
     Audited(Audited),
     Done {

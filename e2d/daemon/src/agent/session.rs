@@ -12,8 +12,8 @@ use crate::agent_store::AgentStoreError;
 use crate::code::Code;
 use crate::config::{Site, etcd_path};
 use crate::engine::{Engine, Etcd, audit, delta_writer};
-use crate::source::Connection;
 use crate::source::continuity::{self, Verdict};
+use crate::source::{AuthReader, Connection};
 use e2d_core::base::version::Release;
 use e2d_core::decision::action::{Action, Kind};
 use e2d_core::observe::World;
@@ -26,8 +26,12 @@ use e2d_etcd::version::EtcdVersion;
 use e2d_support::error::chain;
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::time::Duration;
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinSet;
+
+/// Each poll makes etcd render all its metrics.
+const AUTH_POLL_INTERVAL: Duration = Duration::from_secs(10);
 
 impl Etcd for Connection {
     const IS_FOREIGN: bool = true;
@@ -52,6 +56,8 @@ pub(super) struct Session {
     pub(super) saving: Vec<Request>,
     /// `None` until the search for them has ended.
     pub(super) drill_tools: Option<Result<Arc<Alternatives>, String>>,
+    /// Why the last poll of etcd's auth state failed.
+    pub(super) auth_error: Option<String>,
 }
 
 impl Session {
@@ -66,6 +72,7 @@ impl Session {
         let mut tasks = JoinSet::new();
         tasks.spawn(delta_writer::run(engine.clone(), connection.clone(), events.clone(), recording.subscribe()));
         tasks.spawn(audit::run(engine.clone(), events.clone(), audit.subscribe()));
+        tasks.spawn(poll_auth(context.clone(), connection.clone(), events.clone()));
 
         let mut session = Self {
             engine,
@@ -78,6 +85,7 @@ impl Session {
             running: BTreeSet::new(),
             saving: Vec::new(),
             drill_tools: None,
+            auth_error: None,
         };
         session.spawn(async move {
             Box::pin(open_epoch(&context, &connection, known_break)).await.unwrap_or_else(SessionEvent::OpenFailed)
@@ -124,6 +132,15 @@ impl Session {
         self.tasks.spawn(async move {
             let _ = events.send(task.await).await;
         });
+    }
+}
+
+async fn poll_auth(context: Arc<Context>, connection: Arc<Connection>, events: mpsc::Sender<SessionEvent>) {
+    let mut reader = AuthReader::default();
+    while !events.is_closed() {
+        let state = reader.read(&context.config.source, &connection).await;
+        let _ = events.send(SessionEvent::Auth(state)).await;
+        tokio::time::sleep(AUTH_POLL_INTERVAL).await;
     }
 }
 

@@ -29,14 +29,22 @@ const MAX_PEM_BYTES: u64 = 4 << 20;
 type Stream = Either<TcpStream, Box<TlsStream<TcpStream>>>;
 
 pub(super) async fn dial(config: &SourceConfig, endpoint: &Endpoint) -> Result<Stream, SourceError> {
+    dial_protocol(config, endpoint, b"h2").await
+}
+
+pub(super) async fn dial_protocol(
+    config: &SourceConfig,
+    endpoint: &Endpoint,
+    alpn: &[u8],
+) -> Result<Stream, SourceError> {
     let tls = endpoint.uses_tls().then(|| tls_config(config)).transpose();
     let tls = tls.map_err(|message| SourceError::new(Code::SourceTlsFailed, message))?;
 
-    let stream = timeout(config.dial_timeout, Box::pin(handshake(endpoint, tls))).await;
+    let stream = timeout(config.dial_timeout, Box::pin(handshake(endpoint, tls, alpn))).await;
     stream.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into())).map_err(|error| explain(config, endpoint, &error))
 }
 
-async fn handshake(endpoint: &Endpoint, tls: Option<ClientConfig>) -> io::Result<Stream> {
+async fn handshake(endpoint: &Endpoint, tls: Option<ClientConfig>, alpn: &[u8]) -> io::Result<Stream> {
     let stream = TcpStream::connect(endpoint.address.to_string()).await?;
     stream.set_nodelay(true)?;
     let Some(mut tls) = tls else { return Ok(Either::Left(stream)) };
@@ -45,7 +53,7 @@ async fn handshake(endpoint: &Endpoint, tls: Option<ClientConfig>) -> io::Result
         SeedHost::Ip(ip) => ServerName::from(*ip),
         SeedHost::Name(name) => ServerName::try_from(name.clone()).map_err(io::Error::other)?,
     };
-    tls.alpn_protocols = vec![b"h2".to_vec()];
+    tls.alpn_protocols = vec![alpn.to_vec()];
     Ok(Either::Right(Box::new(TlsConnector::from(Arc::new(tls)).connect(name, stream).await?)))
 }
 

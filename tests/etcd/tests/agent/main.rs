@@ -1,5 +1,6 @@
 //! End-to-end tests of `e2d agent` beside plain etcd members, with one network namespace per machine.
 
+mod auth;
 mod backups;
 mod connection;
 mod continuity;

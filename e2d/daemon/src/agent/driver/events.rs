@@ -57,6 +57,14 @@ impl Driver {
                     session.drill_tools = Some(tools);
                 }
             }
+            SessionEvent::Auth(state) => {
+                if let Ok(state) = &state {
+                    self.world.etcd.auth = Some(*state);
+                }
+                if let Some(session) = &mut self.session {
+                    session.auth_error = state.err();
+                }
+            }
             // `e2d run` starts a new chain in the same epoch, because it knows that nobody has restored its etcd.
             SessionEvent::Deltas(DeltaProgress::Restarted(_, why)) => {
                 let claim = self.state.session.and_then(|session| session.claim);

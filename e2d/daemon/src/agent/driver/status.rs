@@ -106,11 +106,24 @@ impl Driver {
 
         let election = self.standing.borrow().error.clone().map(|error| Problem::new(Code::WriterLeaseFailed, error));
         let role = match self.state.term {
-            Some(_) => assess::as_writer(&self.state),
+            Some(_) => assess::as_writer(&self.state).or_else(|| self.auth_problem()),
             None => assess::as_standby(&self.state, cluster, self.writer.as_ref()),
         };
         let lag = self.backlog.problem(self.state.now, self.context.config.snapshots.delta_interval);
         [election, role, lag].into_iter().flatten().collect()
+    }
+
+    fn auth_problem(&self) -> Option<Problem> {
+        let current = self.world.etcd.auth?;
+        let membership = self.world.state.place?;
+        let view = &self.world.store.as_ref()?.value;
+
+        let states = view.verified_snapshots(&membership).filter_map(|snapshot| view.auth.snapshots.get(&snapshot.id));
+        let saved = states.max().copied().unwrap_or_default();
+        let is_unsaved = (current.enabled || saved.enabled) && current > saved;
+        is_unsaved.then(|| {
+            Problem::new(Code::BackupPending, "no snapshot has etcd's current users, roles and auth setting yet")
+        })
     }
 
     fn advice(&self) -> Vec<String> {
@@ -125,6 +138,9 @@ impl Driver {
         }
         if let Some(Session { drill_tools: Some(Err(why)), .. }) = &self.session {
             advice.push(format!("restore drills are off: {why}"));
+        }
+        if let Some(Session { auth_error: Some(why), .. }) = &self.session {
+            advice.push(format!("run `e2d snapshot save` after changing etcd's users, roles or auth setting: {why}"));
         }
         advice
     }
