@@ -8,7 +8,7 @@ mod error;
 mod fence;
 pub(crate) mod scope;
 
-pub(crate) use election::{Election, Standing};
+pub(crate) use election::{Election, Handover, Standing};
 pub(crate) use epoch::{Opened, infer_lineage, open};
 pub(crate) use error::AgentStoreError;
 

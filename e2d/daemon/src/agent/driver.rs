@@ -22,6 +22,7 @@ use crate::proto::Certificate;
 use crate::source;
 use e2d_core::base::id::MemberId;
 use e2d_core::base::time::Moment;
+use e2d_core::decision::action::Kind;
 use e2d_core::decision::report::{Line, Report};
 use e2d_core::observe::{AgentRole, Gate, LocalNode, Process, World};
 use e2d_core::plan::{Verdict, deltas, plan_backups};
@@ -146,8 +147,19 @@ impl Driver {
 
             let report = self.drive_engine();
             self.publish(&report);
-            self.context.election.set_eligible(plan::wants_lease(&self.state));
+            self.drive_election();
         }
+    }
+
+    fn drive_election(&self) {
+        // A proof and a verification each need one copy of the database.
+        let has_space =
+            self.world.etcd.space.as_ref().is_some_and(|size| self.world.free_bytes > Some(size.value.file_bytes));
+        let snapshot_failure = self.world.failures.get(&Kind::Archive);
+
+        let election = &self.context.election;
+        election.set_handover(plan::handover(&self.state, snapshot_failure, has_space));
+        election.set_eligible(plan::wants_lease(&self.state));
     }
 
     fn read_clock(&mut self) {

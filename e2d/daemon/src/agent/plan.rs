@@ -1,9 +1,10 @@
 //! Decides when the agent wants the writer's lease, when a session starts and ends, and when the agent exits. Pure.
 
 use super::assess::Problem;
+use crate::agent_store::Handover;
 use e2d_core::base::id::{Nonce, Revision};
 use e2d_core::base::time::Moment;
-use e2d_core::observe::Seen;
+use e2d_core::observe::{Failure, Seen};
 use std::time::Duration;
 
 /// How long a writer keeps its lease without etcd. It may only be moving to another member.
@@ -12,6 +13,10 @@ const RECONNECT_GRACE: Duration = Duration::from_secs(5);
 const MAX_OPEN_FAILURES: u32 = 4;
 /// Long enough for a standby to find the lease released.
 const YIELD_TIME: Duration = Duration::from_secs(30);
+/// After this many snapshots in a row have failed, the writer seeks a successor.
+const MAX_SNAPSHOT_FAILURES: u32 = 3;
+/// How long after its own failure an agent does not volunteer. All may fail alike, and each handover costs a proof.
+const VOLUNTEER_DELAY: Duration = Duration::from_hours(1);
 /// How long a shutdown waits for the last writes to be backed up.
 const FLUSH_TIMEOUT: Duration = Duration::from_secs(10);
 
@@ -91,6 +96,19 @@ pub(super) fn wants_lease(state: &State) -> bool {
 
     let keeps_failing = state.open_failure.as_ref().is_some_and(|failure| failure.count >= MAX_OPEN_FAILURES);
     !(keeps_failing && is_backing_off(state))
+}
+
+/// A writer whose snapshots fail still writes deltas, so it yields only to a standby that is likely to do better.
+pub(super) fn handover(state: &State, snapshot_failure: Option<&Failure>, has_space: bool) -> Handover {
+    if state.term.is_some() {
+        let keeps_failing = snapshot_failure.is_some_and(|failure| failure.count >= MAX_SNAPSHOT_FAILURES);
+        return if keeps_failing && writes(state) { Handover::Seek } else { Handover::Abstain };
+    }
+
+    let open_failed_at = state.open_failure.as_ref().map(|failure| failure.at);
+    let failed_at = snapshot_failure.map(|failure| failure.at).max(open_failed_at);
+    let has_failed_recently = failed_at.is_some_and(|at| state.now.since(at) < VOLUNTEER_DELAY);
+    if has_space && !has_failed_recently { Handover::Accept } else { Handover::Abstain }
 }
 
 /// Returns whether the core may plan backups. It needs a poll of the store from after the epoch was opened.

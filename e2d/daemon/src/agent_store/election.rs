@@ -7,6 +7,8 @@ mod plan;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use plan::Handover;
+
 use super::fence::FencedStore;
 use super::{LEASE_KEY, key, read_lease};
 use e2d_backup::store::{Condition, Store, StoreError};
@@ -52,6 +54,7 @@ pub(crate) struct Election {
     name: String,
     is_metered: bool,
     is_eligible: AtomicBool,
+    handover: watch::Sender<Handover>,
     report: watch::Sender<Value>,
     standing: watch::Sender<Standing>,
     wake: Notify,
@@ -77,6 +80,7 @@ impl Election {
             name,
             is_metered,
             is_eligible: AtomicBool::new(false),
+            handover: watch::Sender::default(),
             report: watch::Sender::default(),
             standing: watch::Sender::default(),
             wake: Notify::new(),
@@ -96,6 +100,13 @@ impl Election {
     /// An agent that is not eligible releases the lease, and does not acquire it.
     pub(crate) fn set_eligible(&self, is_eligible: bool) {
         if self.is_eligible.swap(is_eligible, Ordering::SeqCst) != is_eligible {
+            self.wake.notify_one();
+        }
+    }
+
+    pub(crate) fn set_handover(&self, handover: Handover) {
+        let has_changed = self.handover.send_replace(handover) != handover;
+        if has_changed && handover == Handover::Seek {
             self.wake.notify_one();
         }
     }
@@ -165,9 +176,14 @@ impl Election {
         let needs_read = !std::mem::take(&mut state.has_renewed);
         let pause = if needs_read { self.observe(state).await? } else { POLL_INTERVAL };
 
-        let action = plan::plan(state.seen.as_ref(), self.node, is_eligible, Instant::now());
+        let handover = *self.handover.borrow();
+        let action = plan::plan(state.seen.as_ref(), self.node, is_eligible, handover, Instant::now());
         if action == Action::Wait {
             return Ok(pause);
+        }
+        if action == Action::Release {
+            state.is_writer = false;
+            self.publish(state, None);
         }
 
         match self.write(state, action).await {
@@ -208,13 +224,7 @@ impl Election {
     }
 
     async fn write(&self, state: &mut State, action: Action) -> Result<(), StoreError> {
-        let lease = Lease {
-            node: self.node,
-            name: self.name.clone(),
-            nonce: Nonce(rand::random()),
-            released: action == Action::Release,
-            report: self.report.borrow().clone(),
-        };
+        let lease = self.next_lease(state.seen.as_ref().and_then(|seen| seen.lease.as_ref()), action);
         let bytes = serde_json::to_vec(&lease).unwrap_or_default();
         let condition = state.seen.as_ref().map_or(Condition::Absent, |seen| Condition::Matches(seen.version.clone()));
 
@@ -231,6 +241,27 @@ impl Election {
         Ok(())
     }
 
+    fn next_lease(&self, current: Option<&Lease>, action: Action) -> Lease {
+        let nonce = Nonce(rand::random());
+        let successor = match (action, current) {
+            (Action::Volunteer, Some(current)) => {
+                return Lease { nonce, successor: Some(self.node), ..current.clone() };
+            }
+            (Action::Release, Some(current)) => current.successor,
+            _ => None,
+        };
+
+        Lease {
+            node: self.node,
+            name: self.name.clone(),
+            nonce,
+            released: action == Action::Release,
+            report: self.report.borrow().clone(),
+            seeks_successor: *self.handover.borrow() == Handover::Seek,
+            successor,
+        }
+    }
+
     fn publish(&self, state: &State, error: Option<String>) {
         let mut standing = Standing { term: state.is_writer.then_some(state.terms), error, ..Standing::default() };
         if let Some(seen) = &state.seen
@@ -238,7 +269,8 @@ impl Election {
             && !seen.is_free(Instant::now())
         {
             standing.writer = Some(lease.name.clone());
-            if seen.is_fresh {
+            // A volunteer's write is not a renewal.
+            if seen.is_fresh && lease.successor.is_none() {
                 standing.report = lease.report.clone();
                 standing.renewed_at = Some(seen.since);
             }

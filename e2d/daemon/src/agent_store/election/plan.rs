@@ -24,6 +24,22 @@ pub(super) struct Lease {
     pub(super) released: bool,
     #[serde(default)]
     pub(super) report: Value,
+    #[serde(default)]
+    pub(super) seeks_successor: bool,
+    /// The standby that has volunteered. The holder then releases the lease, and it is reserved for that standby.
+    #[serde(default)]
+    pub(super) successor: Option<NodeId>,
+}
+
+/// An agent's part in moving the lease away from a writer that can do only some of its work.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Handover {
+    #[default]
+    Abstain,
+    /// As the writer, keep the lease only until a standby volunteers.
+    Seek,
+    /// As a standby, volunteer if the writer seeks a successor.
+    Accept,
 }
 
 /// One version of the lease.
@@ -44,7 +60,15 @@ impl Seen {
 
     pub(super) fn is_free(&self, now: Instant) -> bool {
         let is_released = self.lease.as_ref().is_some_and(|lease| lease.released);
-        is_released || now >= self.since + LEASE_DURATION
+        is_released || self.has_expired(now)
+    }
+
+    fn has_expired(&self, now: Instant) -> bool {
+        now >= self.since + LEASE_DURATION
+    }
+
+    pub(super) fn successor(&self) -> Option<NodeId> {
+        self.lease.as_ref()?.successor
     }
 }
 
@@ -53,21 +77,29 @@ pub(super) enum Action {
     /// Acquire or renew the lease.
     Hold,
     Release,
+    /// Name this agent as the successor in another agent's lease.
+    Volunteer,
     Wait,
 }
 
 /// `seen` is `None` if the store has no lease.
-pub(super) fn plan(seen: Option<&Seen>, node: NodeId, is_eligible: bool, now: Instant) -> Action {
-    let is_ours = seen.is_some_and(|seen| seen.is_held_by(node));
-    let is_free = seen.is_none_or(|seen| seen.is_free(now));
-
-    if is_eligible && (is_ours || is_free) {
-        Action::Hold
-    } else if is_ours {
-        Action::Release
-    } else {
-        Action::Wait
+pub(super) fn plan(seen: Option<&Seen>, node: NodeId, is_eligible: bool, handover: Handover, now: Instant) -> Action {
+    let successor = seen.and_then(Seen::successor);
+    if seen.is_some_and(|seen| seen.is_held_by(node)) {
+        return if is_eligible && successor.is_none() { Action::Hold } else { Action::Release };
     }
+    if !is_eligible {
+        return Action::Wait;
+    }
+
+    let Some(seen) = seen else { return Action::Hold };
+    if seen.is_free(now) {
+        let is_reserved = successor.is_some_and(|successor| successor != node) && !seen.has_expired(now);
+        return if is_reserved { Action::Wait } else { Action::Hold };
+    }
+
+    let is_offered = successor.is_none() && seen.lease.as_ref().is_some_and(|lease| lease.seeks_successor);
+    if is_offered && handover == Handover::Accept { Action::Volunteer } else { Action::Wait }
 }
 
 /// Returns how long a standby that pays for its requests waits, after the poll that found a new version.

@@ -167,3 +167,44 @@ fn new_writer_uploads_the_missed_writes_without_waiting_for_the_delta_interval()
     cluster.wait_for_backup_of("missed", "1")?;
     cluster.finish(&LogGate::new())
 }
+
+/// S29
+#[test]
+fn writer_whose_snapshots_fail_writes_deltas_until_a_standby_can_take_over() -> Result<()> {
+    let mut cluster = Setup::new("agent_handover", 1).plain()?;
+    let lease = cluster.base.dir().join("store/writer");
+    // Without its scratch directory, an agent can neither verify a snapshot nor begin another session.
+    let break_snapshots = |cluster: &PlainCluster, agent: u8| -> Result<()> {
+        let moved = agent + 2;
+        fs_err::rename(cluster.agent_dir(agent), cluster.agent_dir(moved))?;
+        for _ in 0..3 {
+            check_refusal(cluster, moved, &["snapshot", "save"], "not verified")?;
+        }
+        wait_until(WAIT_TIMEOUT, "the offer", || {
+            Ok(fs_err::read_to_string(&lease)?.contains(r#""seeks_successor":true"#))
+        })?;
+        Ok(())
+    };
+
+    cluster.start_agent(1, &[])?;
+    cluster.wait_healthy(1)?;
+    break_snapshots(&cluster, 1)?;
+    cluster.put("key", "alone")?;
+    cluster.wait_for_backup_of("key", "alone")?;
+
+    cluster.start_agent(2, &[])?;
+    cluster.wait_for_status(2, "the handover", |status| status["role"] == "writer")?;
+    fs_err::rename(cluster.agent_dir(3), cluster.agent_dir(1))?;
+    ensure!(cluster.wait_healthy(2)?["lineage"]["epoch"] == 1);
+    cluster.via_agent(2, &["snapshot", "save"])?;
+
+    // Agent 1 has only just failed, so the lease does not move back at the next renewal.
+    break_snapshots(&cluster, 2)?;
+    cluster.base.sleep(std::time::Duration::from_secs(15));
+    cluster.put("key", "both failed")?;
+    cluster.wait_for_backup_of("key", "both failed")?;
+    ensure!(cluster.status(1)?["leader"] == "agent2");
+
+    let why = "the test moves the data directories";
+    cluster.finish(&LogGate::new().allow("action failed", why).allow("LocalWriteFailed", why))
+}
