@@ -3,6 +3,7 @@
 //! Without a local etcd to compare with, the drill only shows that the backup restores and how long that takes.
 
 use super::catalog::{Catalog, short_id};
+use crate::agent_store;
 use crate::cli::code::{Code, CoreCode, RunCode};
 use crate::cli::exit::{Exit, Failure};
 use crate::config::Site;
@@ -106,6 +107,10 @@ async fn expected_hash(
     snapshot: &StoredSnapshot,
     revision: Revision,
 ) -> Result<ClusterHash, String> {
+    if agent_store::is_data_dir(&site.data_dir) {
+        return Err("on an agent, only the scheduled drill reads etcd; `e2d status` shows its result".to_owned());
+    }
+
     let client = Client::new(MemberAddress::Unix(state_dir.join(socket::CLIENT)), None, None).await;
     let client = client.map_err(|error| chain(&error))?;
     let client = client.with_session(crate::auth::password_session(&site.etcd_auth)).await;

@@ -3,6 +3,7 @@
 use super::catalog::{Catalog, Item, exit_of, short_id};
 use super::drill::{self, DrillReport};
 use super::{scratch_dir, summary};
+use crate::agent_store;
 use crate::cli::code::CoreCode;
 use crate::cli::exit::Failure;
 use crate::cli::output::{Format, json, note, print};
@@ -48,18 +49,22 @@ pub(super) async fn verify(
     };
     let outcome = snapshot::read_back(&*catalog.store, &catalog.keys, snapshot, &scratch).await.map_err(failed)?;
 
-    // A record names the node that made it, so it needs a node's identity.
+    // A record names the node that made it, so it needs a node's identity. An agent's ID is random.
     let identity = disk::identity(&site.data_dir)?;
-    let recorded = match &identity {
+    let node = match &identity {
+        Some(identity) => Some(identity.node),
+        None if agent_store::is_data_dir(&site.data_dir) => Some(NodeId(rand::random::<u64>().max(1))),
+        None => None,
+    };
+    let recorded = match node {
         None => {
             note("the result is not recorded in the backup store; to record it, run this on a node with --data-dir");
             false
         }
-        Some(identity) => {
+        Some(node) => {
             let nonce = Nonce(rand::random());
             let now = Timestamp::now();
-            let done =
-                snapshot::record_check(&*catalog.store, snapshot, outcome.clone(), identity.node, nonce, now).await;
+            let done = snapshot::record_check(&*catalog.store, snapshot, outcome.clone(), node, nonce, now).await;
             if let Err(error) = &done {
                 note(&format!("the result is not recorded in the backup store: {}", chain(error)));
             }
@@ -75,6 +80,7 @@ pub(super) async fn verify(
 
             // Don't record a failure that is due to the gap: restores would then skip this intact snapshot.
             let is_beyond_gap = target > reaches.max(database.revision);
+            // An agent records only its scheduled drills, which check that the binaries suit the cluster.
             if let Some(identity) = identity
                 && recorded
                 && !is_beyond_gap
