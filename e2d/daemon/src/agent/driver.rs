@@ -155,10 +155,11 @@ impl Driver {
         // A proof and a verification each need one copy of the database.
         let has_space =
             self.world.etcd.space.as_ref().is_some_and(|size| self.world.free_bytes > Some(size.value.file_bytes));
+        let can_prove = has_space && self.unreadable_reason().is_none();
         let snapshot_failure = self.world.failures.get(&Kind::Archive);
 
         let election = &self.context.election;
-        election.set_handover(plan::handover(&self.state, snapshot_failure, has_space));
+        election.set_handover(plan::handover(&self.state, snapshot_failure, can_prove));
         election.set_eligible(plan::wants_lease(&self.state));
     }
 

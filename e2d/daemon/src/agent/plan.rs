@@ -99,7 +99,7 @@ pub(super) fn wants_lease(state: &State) -> bool {
 }
 
 /// A writer whose snapshots fail still writes deltas, so it yields only to a standby that is likely to do better.
-pub(super) fn handover(state: &State, snapshot_failure: Option<&Failure>, has_space: bool) -> Handover {
+pub(super) fn handover(state: &State, snapshot_failure: Option<&Failure>, can_prove: bool) -> Handover {
     if state.term.is_some() {
         let keeps_failing = snapshot_failure.is_some_and(|failure| failure.count >= MAX_SNAPSHOT_FAILURES);
         return if keeps_failing && writes(state) { Handover::Seek } else { Handover::Abstain };
@@ -108,7 +108,7 @@ pub(super) fn handover(state: &State, snapshot_failure: Option<&Failure>, has_sp
     let open_failed_at = state.open_failure.as_ref().map(|failure| failure.at);
     let failed_at = snapshot_failure.map(|failure| failure.at).max(open_failed_at);
     let has_failed_recently = failed_at.is_some_and(|at| state.now.since(at) < VOLUNTEER_DELAY);
-    if has_space && !has_failed_recently { Handover::Accept } else { Handover::Abstain }
+    if can_prove && !has_failed_recently { Handover::Accept } else { Handover::Abstain }
 }
 
 /// Returns whether the core may plan backups. It needs a poll of the store from after the epoch was opened.

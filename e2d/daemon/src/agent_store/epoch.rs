@@ -4,7 +4,7 @@
 mod tests;
 
 use super::{AgentStoreError, has_lease, key, prefix};
-use e2d_backup::catalogue::{self, Contents};
+use e2d_backup::catalogue::{self, Contents, Reader};
 use e2d_backup::keys::Keys;
 use e2d_backup::store::{Condition, Store, StoreError};
 use e2d_backup::{delta, lineage, snapshot};
@@ -16,6 +16,8 @@ use std::sync::Arc;
 
 /// Stands in for the owner MAC, because agents share no key.
 const OWNER: &str = "e2d agent";
+/// How many of the newest snapshots the check of the master key reads. Some may be incomplete.
+const KEY_CHECK_SNAPSHOTS: usize = 8;
 
 /// A store that an agent of one cluster may write to.
 #[derive(Clone, Debug)]
@@ -54,8 +56,27 @@ pub(crate) async fn open(
         return Err(AgentStoreError::OtherCluster { store: store.describe(), stored, found: cluster });
     }
 
+    check_master_key(store, keys).await?;
+
     let unchanged = object.map_or(Condition::Absent, |object| Condition::Matches(object.version));
     Ok(Opened { cluster, latest, is_stored, unchanged })
+}
+
+/// Refuses an agent without the latest snapshot's master key. It would continue with another key, or unencrypted.
+async fn check_master_key(store: &Arc<dyn Store>, keys: &Keys) -> Result<(), AgentStoreError> {
+    let mut reader = Reader::new(store.clone(), keys.clone(), KEY_CHECK_SNAPSHOTS);
+    let contents = Box::pin(reader.snapshots()).await?;
+    let newest_readable = contents.archives.iter().map(|listed| listed.archive.name()).max();
+
+    for snapshot in contents.unreadable {
+        // The other reasons are damage, an outage or a change to encryption, none of which may stop the backups.
+        let why = snapshot.reason;
+        let lacks_key = why.ends_with("which is not configured") || why.ends_with("passphrase: wrong master key");
+        if lacks_key && Some(snapshot.name) > newest_readable {
+            return Err(AgentStoreError::MasterKey { store: store.describe(), why });
+        }
+    }
+    Ok(())
 }
 
 /// Finds the lineage of a store without an intact lineage object. Returns `None` if a new one can start there.

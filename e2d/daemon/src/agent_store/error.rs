@@ -19,6 +19,8 @@ pub(crate) enum AgentStoreError {
     UnknownOwner(String),
     #[error("cannot use the lineage object in {0}")]
     Lineage(String, #[source] DecodeError),
+    #[error("cannot decrypt the latest snapshot in {store}: {why}")]
+    MasterKey { store: String, why: String },
     #[error(transparent)]
     Store(#[from] StoreError),
 }
@@ -28,7 +30,9 @@ impl AgentStoreError {
         let code = match self {
             Self::Supervisor(_) => Code::StoreOfSupervisor,
             Self::OtherCluster { .. } => Code::StoreOfOtherCluster,
-            Self::Replica(_) | Self::UnknownOwner(_) | Self::Lineage(..) => Code::StoreNotUsable,
+            Self::Replica(_) | Self::UnknownOwner(_) | Self::Lineage(..) | Self::MasterKey { .. } => {
+                Code::StoreNotUsable
+            }
             Self::Store(error) => return classify_error(error).code().to_string(),
         };
         code.to_string()
@@ -48,6 +52,9 @@ impl AgentStoreError {
             Self::Lineage(..) => {
                 "use the e2d version that wrote it, or set --snapshot-url to an empty store".to_owned()
             }
+            Self::MasterKey { .. } => "give every agent that key, with --snapshot-key-file, \
+                --snapshot-passphrase-file or --snapshot-kms-key; if it is lost, set --snapshot-url to an empty store"
+                .to_owned(),
             Self::Store(_) => "check that the store in --snapshot-url exists, and run `e2d doctor`".to_owned(),
         }
     }

@@ -40,6 +40,15 @@ impl Driver {
         }
     }
 
+    /// Returns why this agent cannot read the current epoch, if that has only unreadable snapshots.
+    pub(super) fn unreadable_reason(&self) -> Option<&str> {
+        if self.listed_revision().is_some() {
+            return None;
+        }
+        let view = &self.world.store.as_ref()?.value;
+        view.closed.iter().find(|snapshot| snapshot.epoch == self.epoch()).map(|snapshot| snapshot.why.as_str())
+    }
+
     fn epoch(&self) -> Epoch {
         self.world.state.place.map_or(Epoch(0), |membership| membership.epoch)
     }
@@ -135,6 +144,9 @@ impl Driver {
                 "epoch {} began because {why}; `e2d snapshot list` shows the earlier ones",
                 self.epoch()
             ));
+        }
+        if let Some(why) = self.unreadable_reason() {
+            advice.push(format!("this agent cannot read the latest snapshot: {why}"));
         }
         if let Some(Session { drill_tools: Some(Err(why)), .. }) = &self.session {
             advice.push(format!("restore drills are off: {why}"));

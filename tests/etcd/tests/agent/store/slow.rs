@@ -1,6 +1,7 @@
 //! Helpers of the tests of the agent's store.
 
 mod epochs;
+mod keys;
 mod owners;
 
 use anyhow::{Result, bail, ensure};
