@@ -3,7 +3,7 @@
 //! Readers assume that a revision identifies one state. In an agent's store, that holds only within an epoch.
 
 use super::{has_lease, infer_lineage, key};
-use e2d_backup::catalogue::{Contents, DeltaRange, ListedSnapshot};
+use e2d_backup::catalogue::{Contents, DeltaRange, ListedSnapshot, UnreadableSnapshot};
 use e2d_backup::delta::{self, Chain};
 use e2d_backup::keys::Keys;
 use e2d_backup::lineage as object;
@@ -62,6 +62,8 @@ pub(crate) enum ScopeError {
     AmbiguousTime(Timestamp, Epochs),
     #[error("epoch {0} has no readable snapshot; the store has {1}")]
     NoSnapshot(Epoch, Epochs),
+    #[error("{0:.0} may be in epoch {1}, whose snapshot cannot be read: {2}")]
+    Unreadable(Timestamp, Epoch, String),
     #[error("--epoch NUMBER applies only to the backups of `e2d agent`")]
     NotAnAgent,
     #[error("cannot read the backup store")]
@@ -109,7 +111,13 @@ pub(crate) async fn narrow(
         (None, Wanted::Time(time)) => {
             let taken: Vec<_> =
                 own.iter().map(|listed| (listed.stream().epoch, listed.archive.manifest.created_at)).collect();
-            epoch_at(&taken, time)?.unwrap_or(lineage.epoch)
+            let epoch = epoch_at(&taken, time)?.unwrap_or(lineage.epoch);
+
+            let continues_past_time = taken.iter().any(|(of, at)| *of == epoch && *at > time);
+            if !continues_past_time && let Some(next) = unreadable_successor(contents, &own, lineage, epoch) {
+                return Err(ScopeError::Unreadable(time, next.name.epoch, next.reason.clone()));
+            }
+            epoch
         }
         (None, Wanted::Revision(revision)) => epoch_of(store, keys, &own, revision).await?.unwrap_or(lineage.epoch),
     };
@@ -150,6 +158,20 @@ fn epoch_at(snapshots: &[(Epoch, Timestamp)], time: Timestamp) -> Result<Option<
         }
         _ => Ok(last_begun.or(first_unfinished)),
     }
+}
+
+/// Returns an unreadable snapshot between `epoch` and the next readable one. Its time is unknown.
+fn unreadable_successor<'a>(
+    contents: &'a Contents,
+    readable: &[&ListedSnapshot],
+    lineage: &Lineage,
+    epoch: Epoch,
+) -> Option<&'a UnreadableSnapshot> {
+    let next_readable = readable.iter().map(|listed| listed.archive.name()).filter(|name| name.epoch > epoch).min();
+    contents.unreadable.iter().find(|snapshot| {
+        let may_be_ours = snapshot.lineage.is_none_or(|id| id == lineage.lineage);
+        may_be_ours && snapshot.name.epoch > epoch && next_readable.is_none_or(|next| snapshot.name < next)
+    })
 }
 
 /// Returns the only epoch whose backups span a revision.

@@ -50,6 +50,10 @@ impl From<ScopeError> for Failure {
             ScopeError::AmbiguousRevision(..) => Self::failed_with_hint(error, choose).reason(Code::RevisionAmbiguous),
             ScopeError::AmbiguousTime(..) => Self::failed_with_hint(error, choose).reason(Code::RestoreTimeAmbiguous),
             ScopeError::NoSnapshot(..) => Self::failed_with_hint(error, choose).reason(Code::EpochUnavailable),
+            ScopeError::Unreadable(..) => {
+                let hint = "pass that epoch's master key, or choose another epoch with --epoch";
+                Self::failed_with_hint(error, hint).reason(Code::EpochUnavailable)
+            }
             ScopeError::NotAnAgent => {
                 Self::with_hint(Exit::Usage, error, "omit --epoch").reason(Code::EpochUnavailable)
             }

@@ -1,6 +1,6 @@
 //! Agents and readers that lack the backups' master key.
 
-use super::{back_up, checksums, log_gate};
+use super::{assert_refused, back_up, checksums, log_gate, words};
 use anyhow::{Result, ensure};
 use e2d_tests_etcd::{Setup, WAIT_TIMEOUT, key_file};
 
@@ -29,4 +29,19 @@ fn an_agent_without_the_master_key_writes_nothing() -> Result<()> {
         cluster.finish(&log_gate())?;
     }
     Ok(())
+}
+
+#[test]
+fn a_time_that_may_be_in_an_unreadable_epoch_is_refused() -> Result<()> {
+    let mut cluster = Setup::new("agent_unreadable", 1).plain()?;
+    let key = key_file(&cluster.base.dir().join("key"), 1)?;
+    back_up(&mut cluster, &[], "plain")?;
+    back_up(&mut cluster, &["--snapshot-key-file", &key], "encrypted")?;
+
+    let now = jiff::Timestamp::now();
+    let export = |flags: &str| cluster.via_store(&words(&format!("snapshot export --at {now} {flags}")));
+    assert_refused(export("--to never.db"), "epoch 2, whose snapshot cannot be read: encrypted with master key")?;
+    ensure!(export("--to old.db --epoch 1")?["epoch"] == 1);
+    ensure!(export(&format!("--to new.db --snapshot-key-file {key}"))?["epoch"] == 2);
+    cluster.finish(&log_gate().allow("SnapshotUnreadable", "the test turns on encryption"))
 }
