@@ -7,6 +7,7 @@
 mod assess;
 mod driver;
 mod event;
+mod master_keys;
 mod observe;
 mod plan;
 mod session;

@@ -73,6 +73,7 @@ pub(crate) enum Code {
     BackupsIncomplete,
     BackupAuditFailed,
     AgentUnsupported,
+    BackupKeyChanged,
     BackupPending,
     BackupWriterMissing,
     BackupsBehind,

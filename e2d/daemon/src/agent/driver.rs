@@ -6,6 +6,7 @@ mod status;
 
 use super::assess::{Backlog, Problem, Writer, WriterReport};
 use super::event::{Event, SessionEvent};
+use super::master_keys::KeyFiles;
 use super::plan::{self, State, Step};
 use super::session::Session;
 use super::{Context, notify_systemd};
@@ -35,7 +36,7 @@ use tokio::sync::{mpsc, watch};
 
 /// The longest time between plans. Timeouts and backoffs expire without an event.
 const TICK: Duration = Duration::from_secs(1);
-/// How often the watchdog is pinged, and the host's free space and certificates are read.
+/// How often the watchdog is pinged, and the host's free space, keys and certificates are read.
 const HOUSEKEEPING_INTERVAL: Duration = Duration::from_secs(10);
 /// The store's polling interval after an error.
 const STORE_RETRY_INTERVAL: Duration = Duration::from_secs(1);
@@ -63,6 +64,8 @@ pub(super) struct Driver {
     /// The operators who wait for a snapshot to start.
     queued: Vec<Request>,
     certificates: Vec<Certificate>,
+    key_files: KeyFiles,
+    key_problem: Option<Problem>,
     housekeeping_due: Moment,
     numbers: Arc<Stats>,
     published: watch::Sender<Arc<PublishedState>>,
@@ -101,6 +104,8 @@ impl Driver {
             backlog: Backlog::default(),
             queued: Vec::new(),
             certificates: Vec::new(),
+            key_files: KeyFiles::read(&context.config.site),
+            key_problem: None,
             housekeeping_due: Moment::default(),
             numbers: Arc::new(numbers),
             published,
@@ -177,6 +182,7 @@ impl Driver {
         notify_systemd(NotifyState::Watchdog);
         self.world.free_bytes = e2d_etcd::durable::free_bytes(&self.context.engine.state_dir).ok();
         self.certificates = source::certificates(&self.context.config.source);
+        self.key_problem = self.key_files.check();
     }
 
     /// Asks the core for its plan, and passes that to the engine.

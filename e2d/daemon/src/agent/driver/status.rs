@@ -119,7 +119,7 @@ impl Driver {
             None => assess::as_standby(&self.state, cluster, self.writer.as_ref()),
         };
         let lag = self.backlog.problem(self.state.now, self.context.config.snapshots.delta_interval);
-        [election, role, lag].into_iter().flatten().collect()
+        [election, role, lag, self.key_problem.clone()].into_iter().flatten().collect()
     }
 
     fn auth_problem(&self) -> Option<Problem> {

@@ -45,3 +45,19 @@ fn a_time_that_may_be_in_an_unreadable_epoch_is_refused() -> Result<()> {
     ensure!(export(&format!("--to new.db --snapshot-key-file {key}"))?["epoch"] == 2);
     cluster.finish(&log_gate().allow("SnapshotUnreadable", "the test turns on encryption"))
 }
+
+#[test]
+fn an_overwritten_key_file_degrades_the_agent_until_it_is_put_back() -> Result<()> {
+    let mut cluster = Setup::new("agent_key_file", 1).plain()?;
+    let path = cluster.base.dir().join("key");
+    cluster.start_agent(1, &["--snapshot-key-file", &key_file(&path, 1)?])?;
+    cluster.wait_healthy(1)?;
+
+    let original = fs_err::read(&path)?;
+    fs_err::rename(key_file(&path.with_extension("new"), 2)?, &path)?;
+    cluster.wait_for_status(1, "the changed key", |status| status["health"]["reason"] == "BackupKeyChanged")?;
+
+    fs_err::write(&path, original)?;
+    cluster.wait_healthy(1)?;
+    cluster.finish(&log_gate())
+}

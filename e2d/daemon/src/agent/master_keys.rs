@@ -1,0 +1,35 @@
+//! Notices a master key file that no longer has the key with which the agent encrypts.
+
+use super::assess::Problem;
+use crate::code::Code;
+use crate::config::Site;
+use camino::{Utf8Path, Utf8PathBuf};
+use e2d_core::base::id::Digest;
+use zeroize::Zeroizing;
+
+/// The key and passphrase files, and their digests at startup.
+pub(super) struct KeyFiles(Vec<(Utf8PathBuf, Option<Digest>)>);
+
+impl KeyFiles {
+    pub(super) fn read(site: &Site) -> Self {
+        let keys = site.store_access().keys;
+        Self(keys.files.iter().chain(&keys.passphrases).map(|path| (path.clone(), digest(path))).collect())
+    }
+
+    pub(super) fn check(&self) -> Option<Problem> {
+        let (path, _) = self.0.iter().find(|(path, loaded)| digest(path) != *loaded)?;
+        Some(Problem::new(
+            Code::BackupKeyChanged,
+            format!("{path} no longer has the master key that this agent loaded"),
+        ))
+    }
+}
+
+fn digest(path: &Utf8Path) -> Option<Digest> {
+    // Reading a pipe again could block.
+    if !path.is_file() {
+        return None;
+    }
+    let bytes = Zeroizing::new(std::fs::read(path).ok()?);
+    Some(Digest::of(bytes.trim_ascii()))
+}
