@@ -138,8 +138,12 @@ impl Driver {
                 match step {
                     Step::StartSession(session) => {
                         let Some(connection) = self.context.connection.borrow().clone() else { break };
-                        self.session =
-                            Some(Session::start(self.context.clone(), connection, self.state.known_break.clone()));
+                        self.session = Some(Session::start(
+                            self.context.clone(),
+                            connection,
+                            self.state.known_break.clone(),
+                            self.state.last_epoch,
+                        ));
                         self.state.session = Some(session);
                     }
                     Step::EndSession(why) => self.end_session(why).await,

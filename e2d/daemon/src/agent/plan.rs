@@ -2,7 +2,7 @@
 
 use super::assess::Problem;
 use crate::agent_store::Handover;
-use e2d_core::base::id::{Nonce, Revision};
+use e2d_core::base::id::{Epoch, Nonce, Revision};
 use e2d_core::base::time::Moment;
 use e2d_core::observe::{Failure, Seen};
 use std::time::Duration;
@@ -40,6 +40,8 @@ pub(super) struct State {
     pub(super) proved: Option<Revision>,
     /// The highest revision that the session's last audit found in two deltas.
     pub(super) overlap: Option<Revision>,
+    /// The highest epoch that this process has seen in the store.
+    pub(super) last_epoch: Epoch,
     pub(super) known_break: Option<Break>,
     pub(super) open_failure: Option<OpenFailure>,
     /// When a stop was requested, and etcd's revision at that time.

@@ -14,6 +14,7 @@ use crate::config::{Site, etcd_path};
 use crate::engine::{Engine, Etcd, audit, delta_writer};
 use crate::source::continuity::{self, Verdict};
 use crate::source::{AuthReader, Connection};
+use e2d_core::base::id::Epoch;
 use e2d_core::base::version::Release;
 use e2d_core::decision::action::{Action, Kind};
 use e2d_core::observe::World;
@@ -62,7 +63,12 @@ pub(super) struct Session {
 
 impl Session {
     /// Starts the tasks. They stay idle until the driver has received [`SessionEvent::Opened`], and assigns them work.
-    pub(super) fn start(context: Arc<Context>, connection: Connection, known_break: Option<Break>) -> Self {
+    pub(super) fn start(
+        context: Arc<Context>,
+        connection: Connection,
+        known_break: Option<Break>,
+        last_epoch: Epoch,
+    ) -> Self {
         let engine = context.engine.clone();
         let connection = Arc::new(connection);
         let (events, inbox) = mpsc::channel(EVENT_QUEUE);
@@ -88,7 +94,9 @@ impl Session {
             auth_error: None,
         };
         session.spawn(async move {
-            Box::pin(open_epoch(&context, &connection, known_break)).await.unwrap_or_else(SessionEvent::OpenFailed)
+            Box::pin(open_epoch(&context, &connection, known_break, last_epoch))
+                .await
+                .unwrap_or_else(SessionEvent::OpenFailed)
         });
         session
     }
@@ -149,6 +157,7 @@ async fn open_epoch(
     context: &Context,
     connection: &Connection,
     known_break: Option<Break>,
+    last_epoch: Epoch,
 ) -> Result<SessionEvent, Problem> {
     let Engine { store, keys, state_dir, .. } = &*context.engine;
     let store_problem = |error: AgentStoreError| {
@@ -158,9 +167,10 @@ async fn open_epoch(
         }
         Problem::of(error.code(), &error, &error.hint())
     };
-    let opened = observe::open_store(context, connection).await.map_err(store_problem)?;
+    let opened = observe::open_store(context, connection).await.map_err(store_problem)?.having_seen(last_epoch);
 
     let why = match (opened.current(), known_break) {
+        (None, _) if opened.was_emptied() => format!("the store lost all backups up to epoch {last_epoch}"),
         (None, _) => format!("the store has no current epoch of cluster {}", connection.cluster()),
         (Some(current), Some(known)) if known.claim == current.claim.nonce => known.why,
         (Some(current), _) => match continuity::prove(connection, store, keys, current, state_dir).await {

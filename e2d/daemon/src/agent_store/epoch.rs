@@ -28,6 +28,8 @@ pub(crate) struct Opened {
     is_stored: bool,
     /// Holds while the lineage object is as it was read.
     unchanged: Condition,
+    /// A new epoch is numbered above this one.
+    last_seen: Epoch,
 }
 
 /// Reads the store's lineage, and refuses a store that is not for the agents of `cluster`. Writes nothing.
@@ -59,7 +61,7 @@ pub(crate) async fn open(
     check_master_key(store, keys).await?;
 
     let unchanged = object.map_or(Condition::Absent, |object| Condition::Matches(object.version));
-    Ok(Opened { cluster, latest, is_stored, unchanged })
+    Ok(Opened { cluster, latest, is_stored, unchanged, last_seen: Epoch(0) })
 }
 
 /// Refuses an agent without the latest snapshot's master key. It would continue with another key, or unencrypted.
@@ -117,6 +119,15 @@ impl Opened {
         self.latest.as_ref().filter(|latest| self.is_stored && latest.cluster_id() == self.cluster)
     }
 
+    /// Adds the highest epoch that this agent has seen, which the store may have lost.
+    pub(crate) fn having_seen(self, last_seen: Epoch) -> Self {
+        Self { last_seen, ..self }
+    }
+
+    pub(crate) fn was_emptied(&self) -> bool {
+        self.latest.is_none() && self.last_seen > Epoch(0)
+    }
+
     /// Starts the next epoch, unless the lineage object has changed since [`open`]. `why` is stored for operators.
     pub(crate) async fn begin_epoch(
         &self,
@@ -130,6 +141,7 @@ impl Opened {
             None => first_epoch(LineageId(rand::random::<u128>().max(1)), claim),
         };
         next.state = LineageState::Live;
+        next.epoch = next.epoch.max(self.last_seen.next());
 
         // A lineage object that was lost or rolled back does not know all epochs, and two histories must not share one.
         for root in [snapshot::PREFIX, delta::PREFIX] {

@@ -164,6 +164,10 @@ impl Driver {
 
     /// Makes this the world's epoch. The core then forgets the backups of the previous one.
     fn follow_epoch(&mut self, lineage: Option<Lineage>) {
+        if let Some(lineage) = &lineage {
+            self.state.last_epoch = self.state.last_epoch.max(lineage.epoch);
+        }
+
         let place = lineage.as_ref().map(|lineage| Membership {
             lineage: lineage.lineage,
             epoch: lineage.epoch,
@@ -243,7 +247,7 @@ impl Driver {
 
         let reason = (epoch > Epoch(1)).then(|| Code::ContinuityLost.to_string());
         if let Some(reason) = &reason {
-            tracing::warn!(%epoch, why, reason, "started a new epoch; the earlier backups are kept");
+            tracing::warn!(%epoch, why, reason, "started a new epoch");
         } else {
             tracing::info!(%epoch, "writing backups; started the first epoch");
         }

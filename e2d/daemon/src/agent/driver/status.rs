@@ -141,7 +141,7 @@ impl Driver {
             && self.epoch() > Epoch(1)
         {
             advice.push(format!(
-                "epoch {} began because {why}; `e2d snapshot list` shows the earlier ones",
+                "epoch {} began because {why}; `e2d snapshot list` shows the stored epochs",
                 self.epoch()
             ));
         }

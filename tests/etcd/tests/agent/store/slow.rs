@@ -2,6 +2,7 @@
 
 mod epochs;
 mod keys;
+mod losses;
 mod owners;
 
 use anyhow::{Result, bail, ensure};
