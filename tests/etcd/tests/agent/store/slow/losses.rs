@@ -1,6 +1,6 @@
 //! What an operator learns when backups are lost, or are about to be.
 
-use super::{NO_DRILLS, log_gate};
+use super::{NO_DRILLS, assert_refused, log_gate};
 use anyhow::{Result, ensure};
 use e2d_tests_etcd::Setup;
 
@@ -20,4 +20,25 @@ fn an_emptied_store_is_reported_with_a_higher_epoch() -> Result<()> {
     let status = cluster.wait_healthy(1)?;
     ensure!(status["advice"].to_string().contains("lost all backups up to epoch 1"), "{status}");
     cluster.finish(&log_gate().allow("BackupsIncomplete", "the test empties the store"))
+}
+
+#[test]
+fn a_snapshot_that_an_operator_finds_damaged_is_replaced() -> Result<()> {
+    let mut cluster = Setup::new("agent_damaged", 1).plain()?;
+    cluster.put("key", "value")?;
+    cluster.start_agent(1, &[NO_DRILLS])?;
+    cluster.wait_healthy(1)?;
+
+    for file in e2d_tests_etcd::files(&cluster.base.dir().join("store/archives"))? {
+        if file.extension() == Some("zst") {
+            let mut bytes = fs_err::read(&file)?;
+            bytes[100] ^= 1;
+            fs_err::write(&file, bytes)?;
+        }
+    }
+    assert_refused(cluster.via_agent(1, &["snapshot", "verify"]), "SnapshotDamaged")?;
+
+    cluster.wait_for_backup_of("key", "value")?;
+    let why = "the test damages the snapshot";
+    cluster.finish(&log_gate().allow("BackupsIncomplete", why).allow("SnapshotDamaged", why))
 }
