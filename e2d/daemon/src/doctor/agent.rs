@@ -32,7 +32,13 @@ pub(crate) async fn run(
     Box::pin(restorable::run(&mut checks, site, config.replica.as_ref(), status.as_ref().ok())).await;
 
     match status {
-        Ok(reply) => cluster::running(&mut checks, NAME, reply),
+        Ok(reply) => {
+            cluster::running(&mut checks, NAME, reply);
+            // Not warnings: the cause of an epoch, for example, is shown for as long as that lasts.
+            if !reply.advice.is_empty() {
+                checks.ok("agent notes", reply.advice.join("; "));
+            }
+        }
         Err(error @ AdminCallError::Down { .. }) => {
             checks.warn(NAME, chain(error), "start `e2d agent`, or run this command with its user and --data-dir");
         }

@@ -4,9 +4,11 @@ use super::catalog::Catalog;
 use crate::agent_store::prefix;
 use crate::cli::code::Code;
 use crate::cli::exit::{Exit, Failure};
+use crate::cli::output::note;
 use clap::Args;
 use e2d_backup::delta::DeltaName;
 use e2d_backup::retention::PrunableBackups;
+use e2d_backup::snapshot::Outcome;
 use e2d_backup::store::{Key, LIST_LIMIT, Store, StoreError};
 use e2d_core::base::id::Epoch;
 use e2d_core::state::lineage::Lineage;
@@ -38,6 +40,21 @@ pub(super) fn check(catalog: &Catalog, lineage: &Lineage, epoch: Epoch) -> Resul
     let message = format!("cannot delete epoch {epoch}: {problem}");
     let hint = "nothing was deleted; `e2d snapshot list` shows the epochs".to_owned();
     Err(Failure::boxed(Exit::Failed, message.into(), Some(hint)).reason(Code::EpochUnavailable))
+}
+
+/// Shows what remains in place of the epoch, because that may be the backups of an emptied etcd.
+pub(super) fn compare_with_latest(catalog: &Catalog, lineage: &Lineage, epoch: Epoch) {
+    for epoch in [epoch, lineage.epoch] {
+        let mut snapshots = catalog.contents.archives.iter().rev().filter(|listed| listed.stream().epoch == epoch);
+        let check = snapshots.find_map(|listed| listed.verified.as_ref());
+        if let Some(Outcome::Sound(database)) = check.map(|check| &check.outcome) {
+            note(&format!("the last snapshot of epoch {epoch} has {} keys", database.keys));
+        }
+    }
+
+    if let Some(why) = lineage.claim.evidence.first() {
+        note(&format!("epoch {}, the latest, began because {why}", lineage.epoch));
+    }
 }
 
 /// Finds the snapshots and deltas of an epoch.

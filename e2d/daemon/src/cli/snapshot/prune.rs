@@ -58,6 +58,7 @@ pub(super) async fn prune(
     let expired = match whole_epoch {
         Some(epoch) => {
             delete_epoch::check(&catalog, lineage, epoch)?;
+            delete_epoch::compare_with_latest(&catalog, lineage, epoch);
             delete_epoch::find(&catalog, epoch).await
         }
         None => retention::find(&*catalog.store, &catalog.contents, lineage, now, &site.keep).await,

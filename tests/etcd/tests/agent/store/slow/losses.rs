@@ -1,6 +1,6 @@
 //! What an operator learns when backups are lost, or are about to be.
 
-use super::{NO_DRILLS, assert_refused, log_gate};
+use super::{NO_DRILLS, assert_refused, back_up, empty_etcd, log_gate};
 use anyhow::{Result, ensure};
 use e2d_tests_etcd::Setup;
 
@@ -41,4 +41,21 @@ fn a_snapshot_that_an_operator_finds_damaged_is_replaced() -> Result<()> {
     cluster.wait_for_backup_of("key", "value")?;
     let why = "the test damages the snapshot";
     cluster.finish(&log_gate().allow("BackupsIncomplete", why).allow("SnapshotDamaged", why))
+}
+
+#[test]
+fn doctor_and_the_preview_of_deleting_an_epoch_reveal_an_emptied_etcd() -> Result<()> {
+    let mut cluster = Setup::new("agent_preview", 1).plain()?;
+    cluster.put("first", "1")?;
+    cluster.put("second", "2")?;
+    back_up(&mut cluster, &[], "good")?;
+    empty_etcd(&mut cluster)?;
+    cluster.start_agent(1, &[NO_DRILLS])?;
+    cluster.wait_healthy(1)?;
+
+    ensure!(cluster.via_agent(1, &["doctor"])?.to_string().contains("restored or emptied"));
+    for text in ["epoch 1 has 2 keys", "epoch 2 has 0 keys", "restored or emptied"] {
+        assert_refused(cluster.via_store(&["snapshot", "prune", "--delete-epoch=1"]), text)?;
+    }
+    cluster.finish(&log_gate())
 }
