@@ -49,6 +49,9 @@ impl AgentStoreError {
                 "check the store and its key with `e2d snapshot list`, or set --snapshot-url to an empty store"
                     .to_owned()
             }
+            Self::Lineage(_, DecodeError::Malformed(_)) => {
+                "if this is an agent's store, delete its object `lineage`; the agent rebuilds that, and keeps all epochs".to_owned()
+            }
             Self::Lineage(..) => {
                 "use the e2d version that wrote it, or set --snapshot-url to an empty store".to_owned()
             }

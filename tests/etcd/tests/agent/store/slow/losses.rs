@@ -59,3 +59,22 @@ fn doctor_and_the_preview_of_deleting_an_epoch_reveal_an_emptied_etcd() -> Resul
     }
     cluster.finish(&log_gate())
 }
+
+#[test]
+fn the_hint_for_a_damaged_lineage_object_keeps_the_epochs() -> Result<()> {
+    let mut cluster = Setup::new("agent_junk", 1).plain()?;
+    let lineage = cluster.base.dir().join("store/lineage");
+    back_up(&mut cluster, &[], "first")?;
+    fs_err::write(&lineage, "junk")?;
+
+    cluster.start_agent(2, &[])?;
+    cluster.agent(2)?.wait(e2d_tests_etcd::WAIT_TIMEOUT)?;
+    cluster.kill_agent(2);
+    ensure!(cluster.agent_log(2)?.contains("delete its object `lineage`"));
+    fs_err::remove_file(cluster.base.dir().join("agent2.log"))?;
+
+    fs_err::remove_file(&lineage)?;
+    back_up(&mut cluster, &[], "second")?;
+    cluster.via_store(&["keys", "get", "key", "--epoch", "1"])?;
+    cluster.finish(&log_gate())
+}
