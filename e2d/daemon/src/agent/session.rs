@@ -209,7 +209,9 @@ async fn apply(
 /// Selects binaries of the cluster's minor version. With another, a drill could fail although the backup is sound.
 async fn drill_tools(site: &Site, etcd_version: &str) -> Result<Arc<Alternatives>, String> {
     let wanted = Release::from(etcd_version.parse::<EtcdVersion>().map_err(|error| chain(&error))?);
-    let missing = |cause: String| format!("{cause}; put etcd 3.{} and etcdutl in PATH or --etcd-bin-dir", wanted.minor);
+    let etcdutl = if wanted.minor < 5 { "the etcdutl of 3.5.10 or newer" } else { "etcdutl" };
+    let missing =
+        |cause: String| format!("{cause}; put etcd 3.{} and {etcdutl} in PATH or --etcd-bin-dir", wanted.minor);
     let unusable = |error| match error {
         FindError::Missing { name, .. } => missing(format!("{name} is not installed")),
         other => missing(chain(&other)),

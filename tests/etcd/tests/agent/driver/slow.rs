@@ -220,3 +220,15 @@ fn manual_verification_is_recorded_and_its_drill_points_to_the_scheduled_one() -
     ensure!(result["drill"]["uncompared"].as_str().is_some_and(|why| why.contains("scheduled drill")), "{result}");
     cluster.finish(&LogGate::new())
 }
+
+#[test]
+fn advice_on_etcd_3_4_names_a_version_that_has_etcdutl() -> Result<()> {
+    let mut cluster = Setup::new("agent_etcdutl", 1).version(e2d_testkit::EtcdVersion::V3_4).plain()?;
+    let mut agent = cluster.bare_agent_command(1)?;
+    agent.args(["--endpoints", &cluster.endpoint(1)]).args(cluster.store_flags());
+    agent.env("PATH", format!("{}:/usr/bin:/bin", cluster.etcd_dir()));
+    cluster.spawn_agent(1, &mut agent)?;
+
+    cluster.wait_for_status(1, "the advice", |status| status["advice"].to_string().contains("etcdutl of 3.5.10"))?;
+    cluster.finish(&LogGate::new())
+}
