@@ -113,6 +113,9 @@ impl RawConfig {
     /// Returns a warning for each `E2D_*` variable that matches no key.
     pub(super) fn unknown_variables(&self) -> Vec<Warning> {
         let known: Vec<String> = keys::known().flat_map(Decl::variables).collect();
+        // The shared prefix would make any two short names look alike.
+        let suffixes = || known.iter().filter_map(|variable| variable.strip_prefix(PREFIX));
+
         let names = self.variables.iter().map(|(name, _)| name.to_string_lossy());
         names
             .filter(|name| !known.iter().any(|variable| variable == name))
@@ -121,8 +124,8 @@ impl RawConfig {
                     "unknown environment variable {:?} is ignored",
                     name.chars().take(80).collect::<String>()
                 ),
-                hint: match spelling::nearest(&name, known.iter().map(String::as_str)) {
-                    Some(near) => format!("did you mean {near}?"),
+                hint: match spelling::nearest(name.trim_start_matches(PREFIX), suffixes()) {
+                    Some(near) => format!("did you mean {PREFIX}{near}?"),
                     None => "unset it if it was meant for e2d".into(),
                 },
             })
