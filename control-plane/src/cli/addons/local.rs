@@ -37,6 +37,8 @@ impl Local {
             settings.enabled.entry("metrics-server".into()).or_insert(false);
             // `init` enables it, but no driver would provision the claims of this default class.
             settings.enabled.remove("ebs-retain");
+            // `init` enables this too. It changes the immutable selector of a CoreDNS that was applied without a file.
+            settings.enabled.remove("kube-dns");
         }
         if settings.api_host.is_none() {
             settings.api_host = Some("127.0.0.1".into());
