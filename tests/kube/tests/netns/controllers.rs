@@ -226,6 +226,7 @@ fn addons_apply_to_a_local_control_plane() -> Result<()> {
         export KUBECONFIG=$(control-plane local kubeconfig)
         kubectl --namespace kube-system get deployment coredns
         control-plane init --cluster local
+        sed -i /ingress_metrics_port/d clusters.yaml  # it differs from the default, and so changes Traefik
         control-plane addons apply";
     let [output, _] = laptop.shell(script)?;
     let lines: Vec<&str> = output.lines().collect();
