@@ -33,6 +33,8 @@ fn readers_never_mix_epochs_with_the_same_revisions() -> Result<()> {
     let (cluster, between) = two_epochs("agent_readers")?;
     let e2d = |line: &str| cluster.via_store(&words(line));
 
+    // The last delta's time is rounded up, so `--at now` includes it only from the next second.
+    std::thread::sleep(Duration::from_secs(1));
     for (point, value) in
         [("--at now", "new"), ("--revision 4", "end"), ("--revision 2 --epoch 1", "old"), ("--epoch 1", "end")]
     {
