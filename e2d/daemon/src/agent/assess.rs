@@ -57,7 +57,7 @@ pub(super) struct Writer {
     pub(super) name: String,
     pub(super) report: Option<WriterReport>,
     /// When this agent last saw the lease change. Until then, its holder may be dead.
-    pub(super) renewed_at: Option<Moment>,
+    pub(super) reported_at: Option<Moment>,
 }
 
 /// Returns why the agent that holds the lease has no backups of the etcd that it sees.
@@ -73,14 +73,14 @@ pub(super) fn as_writer(state: &State) -> Option<Problem> {
 
 /// Returns why a standby that is connected to `cluster` cannot rely on the writer.
 pub(super) fn as_standby(state: &State, cluster: ClusterId, writer: Option<&Writer>) -> Option<Problem> {
-    let Some(Writer { name, report, renewed_at }) = writer else {
+    let Some(Writer { name, report, reported_at }) = writer else {
         let own_failure = state.open_failure.as_ref().map(|failure| failure.problem.clone());
         return own_failure.or(Some(Problem::new(Code::BackupWriterMissing, "no agent holds the writer's lease")));
     };
 
     // An older report may describe etcd as it was before a restore.
     let report = match report {
-        Some(report) if *renewed_at > state.connected_at => report,
+        Some(report) if *reported_at > state.connected_at => report,
         _ => return Some(Problem::new(Code::BackupPending, format!("waiting for a report from the writer, {name}"))),
     };
 
@@ -88,7 +88,7 @@ pub(super) fn as_standby(state: &State, cluster: ClusterId, writer: Option<&Writ
         return Some(Problem::new(reason, format!("on the writer, {name}: {message}")));
     }
 
-    let is_ahead = |seen: Seen<Revision>| Some(seen.at) > *renewed_at && Some(seen.value) < report.backed_up;
+    let is_ahead = |seen: Seen<Revision>| Some(seen.at) > *reported_at && Some(seen.value) < report.backed_up;
     if report.cluster != Some(cluster) || state.revision.is_some_and(is_ahead) {
         let message = format!("the writer, {name}, reports the backups of another cluster or history");
         return Some(Problem::new(Code::BackupWriterMissing, message));
@@ -143,8 +143,8 @@ mod tests {
         let standby = State { term: None, session: None, ..writer() };
         let good =
             || WriterReport { cluster: Some(ClusterId(1)), backed_up: Some(Revision(50)), ..WriterReport::default() };
-        let assess = |report, renewed_at: Option<u64>| {
-            let writer = Writer { name: "a".into(), report: Some(report), renewed_at: renewed_at.map(second) };
+        let assess = |report, reported_at: Option<u64>| {
+            let writer = Writer { name: "a".into(), report: Some(report), reported_at: reported_at.map(second) };
             reason(as_standby(&standby, ClusterId(1), Some(&writer)))
         };
 

@@ -36,14 +36,15 @@ pub(crate) struct Standing {
     pub(crate) writer: Option<String>,
     /// The writer's last report; null until this agent has seen a renewal.
     pub(crate) report: Value,
-    pub(crate) renewed_at: Option<Instant>,
+    pub(crate) reported_at: Option<Instant>,
+    expires_at: Option<Instant>,
     /// Why the lease cannot be read or written.
     pub(crate) error: Option<String>,
 }
 
 impl Standing {
     fn holds_lease(&self) -> bool {
-        self.term.is_some() && self.renewed_at.is_some_and(|at| at.elapsed() < LEASE_DURATION)
+        self.term.is_some() && self.expires_at.is_some_and(|at| Instant::now() < at)
     }
 }
 
@@ -65,7 +66,7 @@ pub(crate) struct Election {
 struct State {
     seen: Option<Seen>,
     polled_at: Option<Instant>,
-    /// Whether the last request renewed the lease, so that the next renewal needs no read.
+    /// Whether the last request wrote the lease as its holder, so that the next renewal needs no read.
     has_renewed: bool,
     is_writer: bool,
     terms: u64,
@@ -91,9 +92,8 @@ impl Election {
     /// Takes part in the election until the future is dropped.
     pub(crate) async fn run(self: Arc<Self>) {
         loop {
-            let started = Instant::now();
-            let pause = self.round().await;
-            let _ = timeout_at(started + pause, self.wake.notified()).await;
+            let next_round = self.round().await;
+            let _ = timeout_at(next_round, self.wake.notified()).await;
         }
     }
 
@@ -111,7 +111,7 @@ impl Election {
         }
     }
 
-    /// Sets what the next renewal tells the standbys. An urgent report costs an extra renewal.
+    /// Sets what the next renewal tells the standbys. An urgent report costs an extra write.
     pub(crate) fn set_report(&self, report: Value, is_urgent: bool) {
         self.report.send_replace(report);
         if is_urgent && self.holds_lease() {
@@ -152,8 +152,9 @@ impl Election {
         Err(standing.error.clone().unwrap_or_else(|| "this agent does not hold the writer's lease".to_owned()))
     }
 
-    /// Acts once, publishes the result, and returns the time from the start of this round to the next.
-    async fn round(&self) -> Duration {
+    /// Acts once, publishes the result, and returns when the next round is due.
+    async fn round(&self) -> Instant {
+        let started = Instant::now();
         let mut state = self.state.lock().await;
         let outcome = match timeout(ROUND_TIMEOUT, self.act(&mut state)).await {
             Ok(Ok(pause)) => Ok(pause),
@@ -162,7 +163,13 @@ impl Election {
         };
 
         self.publish(&state, outcome.clone().err());
-        outcome.unwrap_or(POLL_INTERVAL)
+
+        let next_round = started + outcome.unwrap_or(POLL_INTERVAL);
+        match &state.seen {
+            Some(seen) if state.has_renewed => seen.renewed_at + RENEW_INTERVAL,
+            Some(seen) if seen.expires_at() > started => next_round.min(seen.expires_at()),
+            _ => next_round,
+        }
     }
 
     async fn act(&self, state: &mut State) -> Result<Duration, StoreError> {
@@ -187,7 +194,6 @@ impl Election {
         }
 
         match self.write(state, action).await {
-            Ok(()) if action == Action::Hold => Ok(RENEW_INTERVAL),
             Ok(()) => Ok(POLL_INTERVAL),
             Err(StoreError::Conflict { .. }) => self.observe(state).await,
             Err(error) => Err(error),
@@ -205,17 +211,19 @@ impl Election {
             (None, _) => None,
             (Some(object), Some(seen)) if seen.version == object.version => Some(seen),
             (Some(object), previous) => {
-                if let Some(previous) = previous
-                    && self.is_metered
-                {
-                    pause = plan::pause_after_renewal(now - previous.since, since_last_poll);
-                }
-
                 // An own write whose reply was lost does not extend the lease: others may have seen it much earlier.
                 let lease: Option<Lease> = serde_json::from_slice(&object.bytes).ok();
                 let is_own_write = lease.as_ref().is_some_and(|lease| lease.node == self.node);
                 let is_fresh = since_last_poll < LEASE_DURATION && !is_own_write;
-                Some(Seen { version: object.version, lease, since: now, is_fresh })
+                let seen = Seen { version: object.version, lease, since: now, renewed_at: now, is_fresh };
+                let seen = seen.following(previous.as_ref());
+
+                if let Some(previous) = previous
+                    && self.is_metered
+                {
+                    pause = plan::pause_after_renewal(seen.renewed_at - previous.renewed_at, since_last_poll);
+                }
+                Some(seen)
             }
         };
 
@@ -224,13 +232,14 @@ impl Election {
     }
 
     async fn write(&self, state: &mut State, action: Action) -> Result<(), StoreError> {
-        let lease = self.next_lease(state.seen.as_ref().and_then(|seen| seen.lease.as_ref()), action);
+        let lease = self.next_lease(state, action);
         let bytes = serde_json::to_vec(&lease).unwrap_or_default();
         let condition = state.seen.as_ref().map_or(Condition::Absent, |seen| Condition::Matches(seen.version.clone()));
 
         let since = Instant::now();
         let version = self.store.put(&key(LEASE_KEY)?, &bytes, condition).await?;
-        state.seen = Some(Seen { version, lease: Some(lease), since, is_fresh: true });
+        let seen = Seen { version, lease: Some(lease), since, renewed_at: since, is_fresh: true };
+        state.seen = Some(seen.following(state.seen.as_ref()));
         state.polled_at = Some(since);
 
         if action == Action::Hold {
@@ -241,7 +250,8 @@ impl Election {
         Ok(())
     }
 
-    fn next_lease(&self, current: Option<&Lease>, action: Action) -> Lease {
+    fn next_lease(&self, state: &State, action: Action) -> Lease {
+        let current = state.seen.as_ref().and_then(|seen| seen.lease.as_ref());
         let nonce = Nonce(rand::random());
         let successor = match (action, current) {
             (Action::Volunteer, Some(current)) => {
@@ -251,10 +261,16 @@ impl Election {
             _ => None,
         };
 
+        let renewal = match &state.seen {
+            Some(seen) if state.is_writer && !seen.is_renewal_due(Instant::now()) => seen.renewal(),
+            _ => Some(nonce),
+        };
+
         Lease {
             node: self.node,
             name: self.name.clone(),
             nonce,
+            renewal,
             released: action == Action::Release,
             report: self.report.borrow().clone(),
             seeks_successor: *self.handover.borrow() == Handover::Seek,
@@ -272,7 +288,8 @@ impl Election {
             // A volunteer's write is not a renewal.
             if seen.is_fresh && lease.successor.is_none() {
                 standing.report = lease.report.clone();
-                standing.renewed_at = Some(seen.since);
+                standing.reported_at = Some(seen.since);
+                standing.expires_at = Some(seen.expires_at());
             }
         }
 

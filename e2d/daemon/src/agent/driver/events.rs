@@ -200,10 +200,10 @@ impl Driver {
         self.state.term = if self.context.election.holds_lease() { standing.term } else { None };
 
         let started = self.context.engine.started;
-        let renewed_at = standing.renewed_at.map(|at| Moment::default() + at.duration_since(started.into()));
+        let reported_at = standing.reported_at.map(|at| Moment::default() + at.duration_since(started.into()));
         let writer = match standing.writer {
             Some(name) if standing.term.is_none() => {
-                Some(Writer { name, report: serde_json::from_value(standing.report).ok(), renewed_at })
+                Some(Writer { name, report: serde_json::from_value(standing.report).ok(), reported_at })
             }
             _ => None,
         };

@@ -21,6 +21,9 @@ pub(super) struct Lease {
     pub(super) name: String,
     /// Makes each write unique.
     pub(super) nonce: Nonce,
+    /// Identifies the last renewal. A write that keeps it does not extend the lease, and so delays no takeover.
+    #[serde(default)]
+    pub(super) renewal: Option<Nonce>,
     pub(super) released: bool,
     #[serde(default)]
     pub(super) report: Value,
@@ -49,6 +52,8 @@ pub(super) struct Seen {
     /// `None` if the object cannot be parsed. It then expires like any other.
     pub(super) lease: Option<Lease>,
     pub(super) since: Instant,
+    /// The `since` of the first version with the same renewal.
+    pub(super) renewed_at: Instant,
     /// Whether this agent saw the version appear. Otherwise it can be of any age.
     pub(super) is_fresh: bool,
 }
@@ -64,7 +69,31 @@ impl Seen {
     }
 
     fn has_expired(&self, now: Instant) -> bool {
-        now >= self.since + LEASE_DURATION
+        now >= self.expires_at()
+    }
+
+    pub(super) fn expires_at(&self) -> Instant {
+        self.renewed_at + LEASE_DURATION
+    }
+
+    /// Returns whether the holder's next write should extend the lease. Before that, a standby may not be polling.
+    pub(super) fn is_renewal_due(&self, now: Instant) -> bool {
+        !self.is_fresh || now + POLL_INTERVAL >= self.renewed_at + RENEW_INTERVAL
+    }
+
+    pub(super) fn renewal(&self) -> Option<Nonce> {
+        self.lease.as_ref()?.renewal
+    }
+
+    /// Keeps the expiry of the previous version, unless this one is a renewal.
+    pub(super) fn following(mut self, previous: Option<&Self>) -> Self {
+        if let Some(previous) = previous
+            && self.renewal().is_some()
+            && self.renewal() == previous.renewal()
+        {
+            self.renewed_at = previous.renewed_at;
+        }
+        self
     }
 
     pub(super) fn successor(&self) -> Option<NodeId> {

@@ -40,6 +40,38 @@ async fn a_standby_takes_over_within_18_seconds_and_never_overlaps() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn an_urgent_report_does_not_delay_a_takeover() {
+    for reported_after in 0..100 {
+        let store = MemoryStore::new();
+        let (first, task) = start(&store, 1).await;
+        let (second, _task) = start(&store, 2).await;
+        sleep(Duration::from_millis(700) * reported_after).await;
+        first.set_report("urgent".into(), true);
+        sleep(Duration::from_millis(10)).await;
+
+        drop(task);
+        wait_for_lease(&second, 17).await;
+        assert!(!first.holds_lease());
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn urgent_reports_do_not_postpone_a_renewal() {
+    let store = MemoryStore::new();
+    let (first, _task) = start(&store, 1).await;
+    let (second, _task) = start(&store, 2).await;
+
+    for pause in 1..=12 {
+        first.set_report(pause.into(), true);
+        for _ in 0..pause {
+            sleep(Duration::from_secs(1)).await;
+            assert!(first.holds_lease() && !second.holds_lease());
+        }
+    }
+    assert_eq!(second.standing.borrow().report, 12);
+}
+
+#[tokio::test(start_paused = true)]
 async fn a_writer_that_wakes_after_a_takeover_changes_nothing() {
     let store = MemoryStore::new();
     let (first, task) = start(&store, 1).await;
