@@ -104,7 +104,7 @@ impl Driver {
             backlog: Backlog::default(),
             queued: Vec::new(),
             certificates: Vec::new(),
-            key_files: KeyFiles::read(&context.config.site),
+            key_files: KeyFiles::read(&context.config),
             key_problem: None,
             housekeeping_due: Moment::default(),
             numbers: Arc::new(numbers),

@@ -2,18 +2,21 @@
 
 use super::assess::Problem;
 use crate::code::Code;
-use crate::config::Site;
+use crate::config::AgentConfig;
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_core::base::id::Digest;
 use zeroize::Zeroizing;
 
-/// The key and passphrase files, and their digests at startup.
+/// The key and passphrase files of the store and its replica, and their digests at startup.
 pub(super) struct KeyFiles(Vec<(Utf8PathBuf, Option<Digest>)>);
 
 impl KeyFiles {
-    pub(super) fn read(site: &Site) -> Self {
-        let keys = site.store_access().keys;
-        Self(keys.files.iter().chain(&keys.passphrases).map(|path| (path.clone(), digest(path))).collect())
+    pub(super) fn read(config: &AgentConfig) -> Self {
+        let primary = config.site.store_access().keys;
+        let replica = config.replica.as_ref().map(|replica| &replica.access.keys);
+
+        let paths = [&primary].into_iter().chain(replica).flat_map(|keys| keys.files.iter().chain(&keys.passphrases));
+        Self(paths.map(|path| (path.clone(), digest(path))).collect())
     }
 
     pub(super) fn check(&self) -> Option<Problem> {

@@ -49,15 +49,22 @@ fn a_time_that_may_be_in_an_unreadable_epoch_is_refused() -> Result<()> {
 #[test]
 fn an_overwritten_key_file_degrades_the_agent_until_it_is_put_back() -> Result<()> {
     let mut cluster = Setup::new("agent_key_file", 1).plain()?;
-    let path = cluster.base.dir().join("key");
-    cluster.start_agent(1, &["--snapshot-key-file", &key_file(&path, 1)?])?;
+    let dir = cluster.base.dir().to_owned();
+    let key = key_file(&dir.join("key"), 1)?;
+    let replica_key = key_file(&dir.join("replica-key"), 2)?;
+    fs_err::create_dir(dir.join("replica"))?;
+    let flags =
+        format!("--snapshot-key-file {key} --replica-url file://{dir}/replica/ --replica-key-file {replica_key}");
+    cluster.start_agent(1, &words(&flags))?;
     cluster.wait_healthy(1)?;
 
-    let original = fs_err::read(&path)?;
-    fs_err::rename(key_file(&path.with_extension("new"), 2)?, &path)?;
-    cluster.wait_for_status(1, "the changed key", |status| status["health"]["reason"] == "BackupKeyChanged")?;
+    for path in [key, replica_key] {
+        let original = fs_err::read(&path)?;
+        fs_err::rename(key_file(&dir.join("new"), 3)?, &path)?;
+        cluster.wait_for_status(1, "the changed key", |status| status["health"]["reason"] == "BackupKeyChanged")?;
 
-    fs_err::write(&path, original)?;
-    cluster.wait_healthy(1)?;
+        fs_err::write(&path, original)?;
+        cluster.wait_healthy(1)?;
+    }
     cluster.finish(&log_gate())
 }
