@@ -64,6 +64,8 @@ pub(crate) enum ScopeError {
     NoSnapshot(Epoch, Epochs),
     #[error("{0:.0} may be in epoch {1}, whose snapshot cannot be read: {2}")]
     Unreadable(Timestamp, Epoch, String),
+    #[error("revision {0} may also be in epoch {1}, whose snapshot cannot be read: {2}")]
+    UnreadableRevision(Revision, Epoch, String),
     #[error("--epoch NUMBER applies only to the backups of `e2d agent`")]
     NotAnAgent,
     #[error("cannot read the backup store")]
@@ -119,7 +121,15 @@ pub(crate) async fn narrow(
             }
             epoch
         }
-        (None, Wanted::Revision(revision)) => epoch_of(store, keys, &own, revision).await?.unwrap_or(lineage.epoch),
+        (None, Wanted::Revision(revision)) => {
+            let found = epoch_of(store, keys, &own, revision).await?;
+            if found.is_some()
+                && let Some(other) = unreadable_epoch(contents, &own, lineage)
+            {
+                return Err(ScopeError::UnreadableRevision(revision, other.name.epoch, other.reason.clone()));
+            }
+            found.unwrap_or(lineage.epoch)
+        }
     };
 
     let others = Epochs(own.iter().map(|listed| listed.stream().epoch).filter(|other| *other != epoch).collect());
@@ -171,6 +181,18 @@ fn unreadable_successor<'a>(
     contents.unreadable.iter().find(|snapshot| {
         let may_be_ours = snapshot.lineage.is_none_or(|id| id == lineage.lineage);
         may_be_ours && snapshot.name.epoch > epoch && next_readable.is_none_or(|next| snapshot.name < next)
+    })
+}
+
+/// Returns a snapshot of an epoch that has no readable one. The revisions of that epoch are unknown.
+fn unreadable_epoch<'a>(
+    contents: &'a Contents,
+    readable: &[&ListedSnapshot],
+    lineage: &Lineage,
+) -> Option<&'a UnreadableSnapshot> {
+    contents.unreadable.iter().find(|snapshot| {
+        let may_be_ours = snapshot.lineage.is_none_or(|id| id == lineage.lineage);
+        may_be_ours && readable.iter().all(|listed| listed.stream().epoch != snapshot.name.epoch)
     })
 }
 

@@ -50,7 +50,7 @@ impl From<ScopeError> for Failure {
             ScopeError::AmbiguousRevision(..) => Self::failed_with_hint(error, choose).reason(Code::RevisionAmbiguous),
             ScopeError::AmbiguousTime(..) => Self::failed_with_hint(error, choose).reason(Code::RestoreTimeAmbiguous),
             ScopeError::NoSnapshot(..) => Self::failed_with_hint(error, choose).reason(Code::EpochUnavailable),
-            ScopeError::Unreadable(..) => {
+            ScopeError::Unreadable(..) | ScopeError::UnreadableRevision(..) => {
                 let hint = "pass that epoch's master key, or choose another epoch with --epoch";
                 Self::failed_with_hint(error, hint).reason(Code::EpochUnavailable)
             }

@@ -32,7 +32,7 @@ fn an_agent_without_the_master_key_writes_nothing() -> Result<()> {
 }
 
 #[test]
-fn a_time_that_may_be_in_an_unreadable_epoch_is_refused() -> Result<()> {
+fn a_point_that_may_be_in_an_unreadable_epoch_is_refused() -> Result<()> {
     let mut cluster = Setup::new("agent_unreadable", 1).plain()?;
     let key = key_file(&cluster.base.dir().join("key"), 1)?;
     back_up(&mut cluster, &[], "plain")?;
@@ -43,6 +43,10 @@ fn a_time_that_may_be_in_an_unreadable_epoch_is_refused() -> Result<()> {
     assert_refused(export("--to never.db"), "epoch 2, whose snapshot cannot be read: encrypted with master key")?;
     ensure!(export("--to old.db --epoch 1")?["epoch"] == 1);
     ensure!(export(&format!("--to new.db --snapshot-key-file {key}"))?["epoch"] == 2);
+
+    let export = |flags: &str| cluster.via_store(&words(&format!("snapshot export --revision 2 {flags}")));
+    assert_refused(export("--to never.db"), "revision 2 may also be in epoch 2")?;
+    ensure!(export("--to revision.db --epoch 1")?["epoch"] == 1);
     cluster.finish(&log_gate().allow("SnapshotUnreadable", "the test turns on encryption"))
 }
 
