@@ -43,7 +43,8 @@ const TRIAL: Scale = Scale {
 pub(crate) async fn measure(run: &Run, record: &mut Record, is_trial: bool) -> Result<()> {
     record.what = "Each machine runs plain etcd and an agent, at default settings, with a bucket on versitygw. The \
         baseline is `e2d run`, except for throughput. Writes lost: all processes are killed at a random time. \
-        Failover: from killing the writer until a later write is in the bucket. Throughput: 32 clients put 1 kB \
+        Failover: from killing the writer until a later write is in the bucket. With more data, it is longer by \
+        about the time from an agent's start to a backed-up write. Throughput: 32 clients put 1 kB \
         values. Memory: the peak of a single node, during a restart and a snapshot, or under 1 kB puts. Cost: the \
         requests at 20 writes a second and those of an hourly snapshot, at S3's prices for 30 days; no backup is \
         old enough to be pruned."

@@ -78,6 +78,7 @@ async fn saturate(cluster: &Supervised<'_>, window: Duration) -> Result<f64> {
 
 pub(super) async fn memory_by_size(run: &Run, record: &mut Record, scale: &Scale) -> Result<()> {
     for &megabytes in scale.databases_mb {
+        let mut resumed = Series::new(&format!("start to a backed-up write at {megabytes} MB: agent"), "s");
         let restart_and_snapshot = async |daemon: Daemon| {
             let mut cluster = daemon.start(run, 1).await?;
             Data::write(&cluster.machines.address(1), megabytes).await?;
@@ -85,8 +86,13 @@ pub(super) async fn memory_by_size(run: &Run, record: &mut Record, scale: &Scale
 
             // An agent that restarts must prove that etcd continues its backups.
             cluster.stop_all()?;
+            let started = Instant::now();
             cluster.start_all()?;
             catch_up(&cluster).await?;
+            if daemon == Daemon::Agent {
+                resumed.add(started.elapsed().as_secs_f64(), "");
+            }
+
             cluster.run_e2d(1, &["snapshot", "save"]).await?;
 
             finish_with_peak_mb(cluster)
@@ -94,6 +100,7 @@ pub(super) async fn memory_by_size(run: &Run, record: &mut Record, scale: &Scale
 
         let name = format!("memory at {megabytes} MB");
         let agent = compare(run, record, (&name, "MB"), 1, restart_and_snapshot).await?;
+        record.series.push(resumed);
         record.verdicts.push(Verdict::at_most(&format!("{name} ≤ 64 MB"), agent.worst(), MEMORY_GOAL_MB, "MB"));
     }
     Ok(())
