@@ -19,6 +19,8 @@ const HEADER_BYTES: usize = 16;
 const ELEMENT_BYTES: usize = 16;
 /// Buffered pages are flushed when they reach this size.
 const CHUNK_BYTES: usize = 1024 * 1024;
+/// Branch pages are written once this many leaves have none, which bounds the memory of a long append.
+const MAX_LOOSE_LEAVES: usize = if cfg!(test) { 40 } else { 1024 };
 /// The flag that marks a leaf element as a bucket.
 const IS_BUCKET: u32 = 1;
 
@@ -41,6 +43,9 @@ pub struct Extension<F> {
 pub struct Tail {
     /// The children of each branch on the path from the root to the bucket's last leaf.
     spine: Vec<Vec<Child>>,
+    /// New branches directly above leaves. They replace the lowest branch of the spine.
+    branches: Vec<Child>,
+    /// The leaves that are in no branch yet.
     leaves: Vec<Child>,
     draft: PageBuilder,
     last: Vec<u8>,
@@ -192,6 +197,14 @@ impl<F: Read + Write + Seek> Extension<F> {
             let full = std::mem::take(&mut tail.draft);
             tail.leaves.push(self.append_page(Kind::Leaf, full)?);
         }
+
+        if tail.leaves.len() >= MAX_LOOSE_LEAVES {
+            // The last branch needs two children.
+            let kept = tail.leaves.split_off(tail.leaves.len() - 2);
+            self.write_lowest_branches(tail)?;
+            tail.leaves = kept;
+        }
+
         tail.draft.add(key, [flags, 0, 0, value.len() as u32], value);
         tail.last.clear();
         tail.last.extend_from_slice(key);
@@ -204,21 +217,33 @@ impl<F: Read + Write + Seek> Extension<F> {
             let last = std::mem::take(&mut tail.draft);
             tail.leaves.push(self.append_page(Kind::Leaf, last)?);
         }
-        let mut children = std::mem::take(&mut tail.leaves);
-        let mut was_replaced = false;
+
+        let has_branches = !tail.spine.is_empty() || !tail.branches.is_empty();
+        if !has_branches && let [(_, only_leaf)] = tail.leaves[..] {
+            return Ok(only_leaf);
+        }
+
+        self.write_lowest_branches(tail)?;
+        let mut children = std::mem::take(&mut tail.branches);
         while let Some(mut branch) = tail.spine.pop() {
-            // The old last leaf is reused, but each branch above it is replaced.
-            if was_replaced {
-                branch.pop();
-            }
+            // Its last child has been replaced.
+            branch.pop();
             branch.append(&mut children);
             children = self.write_branch_level(&branch)?;
-            was_replaced = true;
         }
         while children.len() > 1 {
             children = self.write_branch_level(&children)?;
         }
         Ok(children.first().map_or(0, |(_, root)| *root))
+    }
+
+    /// Moves the new leaves into branches. The first call includes the old leaves of the spine's lowest branch.
+    fn write_lowest_branches(&mut self, tail: &mut Tail) -> Result<(), BoltError> {
+        let mut leaves = if tail.branches.is_empty() { tail.spine.pop().unwrap_or_default() } else { Vec::new() };
+        leaves.append(&mut tail.leaves);
+
+        tail.branches.extend(self.write_branch_level(&leaves)?);
+        Ok(())
     }
 
     fn write_branch_level(&mut self, children: &[Child]) -> Result<Vec<Child>, BoltError> {
@@ -402,6 +427,7 @@ mod tests {
             for (key, value) in (next..next + batch).map(record) {
                 extension.push(&mut tail, &key, &value).unwrap();
                 all.insert(key, value);
+                assert!(tail.leaves.len() < MAX_LOOSE_LEAVES);
             }
             extension.attach(b"key", tail).unwrap();
             file = extension.finish().unwrap();

@@ -16,7 +16,7 @@ use tokio_util::task::AbortOnDropHandle;
 /// Maximum number of concurrent downloads.
 pub(super) const CONCURRENCY: usize = 16;
 /// Maximum total stored size of concurrent downloads. A larger object is downloaded alone.
-pub(super) const MAX_BUFFERED_BYTES: u32 = 32 * 1024 * 1024;
+const MAX_BUFFERED_BYTES: u32 = 32 * 1024 * 1024;
 /// A pack is used only if it saves this many requests.
 const MIN_DELTAS_PER_PACK: usize = 4;
 

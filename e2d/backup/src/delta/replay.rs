@@ -3,7 +3,7 @@
 //! Records are written where etcd would write them, preserving revisions, versions and leases at any target revision.
 //! The raft position and later compactions are not replayed; clients do not depend on them.
 
-use super::reader::{CONCURRENCY, DeltaReader, MAX_BUFFERED_BYTES};
+use super::reader::{CONCURRENCY, DeltaReader};
 use super::{Chain, Delta, DeltaError, DeltaName, Packs, RevisionDigest, Stream, list_between, list_usable};
 use crate::bolt::{BoltError, Extension, Tail};
 use crate::database::{Database, DatabaseError, Lease, Record};
@@ -20,6 +20,8 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
 const KEYSPACE: &[u8] = b"key";
 const LEASES: &[u8] = b"lease";
+/// Maximum total size of the decoded deltas that wait to be applied. A larger one waits alone.
+const MAX_DECODED_BYTES: u32 = 4 << 20;
 
 /// Deltas could not be applied. The caller must discard the database file.
 #[derive(Debug, thiserror::Error)]
@@ -177,12 +179,11 @@ pub(super) async fn fetch(
     sender: mpsc::Sender<DecodedDelta>,
     added_bytes: &AtomicU64,
 ) -> Result<(), DeltaError> {
-    // Decoded deltas that wait to be applied have the same memory limit as downloads.
-    let memory = Arc::new(Semaphore::new(MAX_BUFFERED_BYTES as usize));
+    let memory = Arc::new(Semaphore::new(MAX_DECODED_BYTES as usize));
     let mut reader = DeltaReader::new(store, keys, &deltas, packs).await;
     while let Some((name, delta)) = reader.next().await? {
         let bytes: usize = delta.records.iter().map(|record| size_of::<Record>() + record.value.len()).sum();
-        let taken = u32::try_from(bytes).unwrap_or(u32::MAX).min(MAX_BUFFERED_BYTES);
+        let taken = u32::try_from(bytes).unwrap_or(u32::MAX).min(MAX_DECODED_BYTES);
         let Ok(permit) = memory.clone().acquire_many_owned(taken).await else { return Ok(()) };
         if sender.send(DecodedDelta { name, delta, permit }).await.is_err() {
             return Ok(());
