@@ -8,7 +8,7 @@ use std::fs::File;
 use std::io::{self, BufRead as _, BufReader, BufWriter, Read as _, Seek as _, Write as _};
 
 /// The approximate size of the items that are sorted in memory.
-const RUN_BYTES: usize = if cfg!(test) { 256 } else { 16 << 20 };
+const RUN_BYTES: usize = if cfg!(test) { 256 } else { 4 << 20 };
 
 pub struct Sorter<T> {
     directory: Utf8PathBuf,
