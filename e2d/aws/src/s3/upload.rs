@@ -24,8 +24,8 @@ use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncReadExt as _};
 use tokio::task::JoinSet;
 
-/// The size of every part but the last. S3 allows 10,000 parts, which limits an object to 83 GB (after compression).
-const PART_BYTES: usize = 8 * 1024 * 1024;
+/// The size of every part but the last, which is S3's minimum. 10,000 parts limit an object to 52 GB (after compression).
+const PART_BYTES: usize = 5 * 1024 * 1024;
 /// The maximum number of parts in flight. At the limit, the next part is read only after one of them completes.
 const MAX_CONCURRENT_PARTS: usize = 3;
 /// The checksum with which the server verifies each part. It must be the same for all parts, and declared when the
@@ -265,10 +265,10 @@ impl Drop for Upload {
 mod tests {
     use super::*;
 
-    /// S15: at the minimum bandwidth of 64 KiB/s, three concurrent 8 MiB parts take 384 s, and none completes much
+    /// S15: at the minimum bandwidth of 64 KiB/s, three concurrent 5 MiB parts take 240 s, and none completes much
     /// earlier.
     #[test]
     fn timeout_allows_concurrent_parts_on_a_slow_link() {
-        assert!(progress_timeout(0) > Duration::from_secs(3 * 8 * 1024 / 64));
+        assert!(progress_timeout(0) > Duration::from_secs(3 * 5 * 1024 / 64));
     }
 }

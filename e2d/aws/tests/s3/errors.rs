@@ -102,7 +102,7 @@ async fn network_faults_lose_no_data() -> Result<()> {
         }
     });
     let store = bucket.store("bad-line")?;
-    let large: Vec<u8> = (0..20 * 1024 * 1024_u32).map(|n| (n % 251) as u8).collect();
+    let large: Vec<u8> = (0..12 * 1024 * 1024_u32).map(|n| (n % 251) as u8).collect();
     let key = Key::new("large")?;
     let size_bytes = store.put_stream(&key, &mut large.as_slice()).await?;
     ensure!((size_bytes, parts.load(Ordering::Relaxed)) == (large.len() as u64, 5), "{size_bytes} {parts:?}");

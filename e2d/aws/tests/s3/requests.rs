@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
 /// Large enough for a multipart upload.
-const MULTIPART_BYTES: usize = 8 << 20;
+const MULTIPART_BYTES: usize = 5 << 20;
 
 /// Applies `action` to the next `times` requests. Returns a counter of all requests.
 fn fail(proxy: &Proxy, action: &ProxyAction, times: usize) -> Arc<AtomicUsize> {

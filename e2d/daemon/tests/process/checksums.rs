@@ -25,7 +25,7 @@ fn multipart_snapshot_is_restored_without_checksum_headers() -> Result<()> {
     cluster.set_env("AWS_RESPONSE_CHECKSUM_VALIDATION", "when_required");
     cluster.start_all()?;
     cluster.wait_first_snapshot(0)?;
-    // These compress to more than the 8 MiB of one part.
+    // These compress to more than the 5 MiB of one part.
     for n in 0..110 {
         cluster.etcdctl(0, &["put", &format!("big/{n}"), &Alphanumeric.sample_string(&mut rand::rng(), 120_000)])?;
     }
