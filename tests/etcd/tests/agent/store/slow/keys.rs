@@ -57,8 +57,9 @@ fn an_overwritten_key_file_degrades_the_agent_until_it_is_put_back() -> Result<(
     let key = key_file(&dir.join("key"), 1)?;
     let replica_key = key_file(&dir.join("replica-key"), 2)?;
     fs_err::create_dir(dir.join("replica"))?;
-    let flags =
-        format!("--snapshot-key-file {key} --replica-url file://{dir}/replica/ --replica-key-file {replica_key}");
+    let flags = format!(
+        "--snapshot-key-file {key} --snapshot-replica-url file://{dir}/replica/ --snapshot-replica-key-file {replica_key}"
+    );
     cluster.start_agent(1, &words(&flags))?;
     cluster.wait_healthy(1)?;
 
