@@ -269,6 +269,6 @@ mod tests {
     /// earlier.
     #[test]
     fn timeout_allows_concurrent_parts_on_a_slow_link() {
-        assert!(progress_timeout(0) > Duration::from_secs(3 * 5 * 1024 / 64));
+        assert!(progress_timeout(0) > Duration::from_mins(4));
     }
 }
