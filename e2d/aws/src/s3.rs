@@ -116,7 +116,7 @@ impl S3Store {
             return Err(too_large(size_bytes));
         }
         let version = found.e_tag.map(Version).ok_or_else(|| missing_etag(url()))?;
-        let mut bytes = Vec::new();
+        let mut bytes = Vec::with_capacity(usize::try_from(size_bytes).unwrap_or_default());
         let mut body = found.body.into_async_read().take(limit_bytes as u64 + 1);
         let read = body.read_to_end(&mut bytes).await;
         read.map_err(|source| StoreError::Unreachable { object: url(), source: source.into() })?;

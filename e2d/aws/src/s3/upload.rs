@@ -93,7 +93,9 @@ pub(super) async fn create(store: &S3Store, key: &str, token: &str) -> Result<St
 async fn read_part(source: &mut (dyn AsyncRead + Send + Unpin)) -> io::Result<Bytes> {
     let mut part = BytesMut::with_capacity(PART_BYTES);
     let mut source = source.take(PART_BYTES as u64);
-    while source.read_buf(&mut part).await? > 0 {}
+
+    // Reading into a full buffer would double its capacity.
+    while part.len() < PART_BYTES && source.read_buf(&mut part).await? > 0 {}
     Ok(part.freeze())
 }
 
@@ -270,5 +272,13 @@ mod tests {
     #[test]
     fn timeout_allows_concurrent_parts_on_a_slow_link() {
         assert!(progress_timeout(0) > Duration::from_mins(4));
+    }
+
+    #[tokio::test]
+    async fn full_part_has_no_spare_capacity() {
+        let part = read_part(&mut tokio::io::repeat(1)).await.unwrap();
+
+        assert_eq!(part.len(), PART_BYTES);
+        assert_eq!(part.try_into_mut().unwrap().capacity(), PART_BYTES);
     }
 }
