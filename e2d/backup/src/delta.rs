@@ -29,9 +29,10 @@ pub(crate) use name::list_versions;
 pub use name::{DeltaName, Stream, all_deltas, key_locations, list, list_between, list_usable};
 pub(crate) use pack::list_packs;
 pub use pack::{Pack, Packs, Summary};
+pub(crate) use reader::Prefetch;
 pub use reader::{DeltaReader, SummaryReader};
 pub use recent::RecentDeltas;
-pub use replay::{ReplayError, replay, replay_into};
+pub use replay::{ReplayError, replay, replay_into, replay_with_low_memory};
 pub use revision_digest::{ChainEnd, RevisionDigest, find_chain_end};
 pub use write::{EncodedDelta, WriteError, Writer};
 

@@ -3,9 +3,9 @@
 //! Unlike a [`RevisionDigest`](super::RevisionDigest), this covers every record, deletes included, and deltas after a
 //! gap in the chain.
 
-use super::reader::CONCURRENCY;
-use super::replay::{DecodedDelta, fetch, in_thread};
-use super::{Delta, DeltaError, ReplayError, Stream, list_usable};
+use super::reader::{CONCURRENCY, Prefetch};
+use super::replay::{DecodedDelta, FetchOptions, fetch, in_thread};
+use super::{Delta, DeltaError, Packs, ReplayError, Stream, list_usable};
 use crate::bolt::BoltError;
 use crate::database::{Database, DatabaseError, Record};
 use crate::keys::Keys;
@@ -55,8 +55,8 @@ pub async fn compare(
         let deltas = pending.iter().map(|(name, size)| (*name, *size)).collect();
         let (sender, receiver) = mpsc::channel(CONCURRENCY);
         let comparing = in_thread(move || history.compare_all(receiver));
-        let (fetched, compared) =
-            tokio::join!(fetch(store, keys, deltas, super::Packs::Ignore, sender, &read_bytes), comparing);
+        let options = FetchOptions { packs: Packs::Ignore, prefetch: Prefetch::LowMemory };
+        let (fetched, compared) = tokio::join!(fetch(store, keys, deltas, options, sender, &read_bytes), comparing);
         let conflict;
         (history, conflict) = compared.map_err(failed)?;
 

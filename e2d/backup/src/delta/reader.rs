@@ -15,13 +15,29 @@ use tokio_util::task::AbortOnDropHandle;
 
 /// Maximum number of concurrent downloads.
 pub(super) const CONCURRENCY: usize = 16;
-/// Maximum total stored size of concurrent downloads. A larger object is downloaded alone.
-const MAX_BUFFERED_BYTES: u32 = 32 * 1024 * 1024;
 /// A pack is used only if it saves this many requests.
 const MIN_DELTAS_PER_PACK: usize = 4;
 
 /// A delta and its stored size.
 type Listed = (DeltaName, u64);
+
+/// How far a reader downloads ahead.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Prefetch {
+    Fast,
+    /// For checks that run in the background.
+    LowMemory,
+}
+
+impl Prefetch {
+    /// Maximum total stored size of concurrent downloads. A larger object is downloaded alone.
+    fn max_bytes(self) -> u64 {
+        match self {
+            Self::Fast => 32 << 20,
+            Self::LowMemory => 2 << 20,
+        }
+    }
+}
 
 /// Reads whole deltas.
 pub struct DeltaReader(Downloads);
@@ -30,6 +46,11 @@ impl DeltaReader {
     /// `deltas` belong to one stream, and come with their stored sizes.
     pub async fn new(store: &Arc<dyn Store>, keys: &Keys, deltas: &[Listed], packs: Packs) -> Self {
         Self(Downloads::plan(store, keys, deltas, (packs == Packs::Use).then_some(Part::Copies)).await)
+    }
+
+    pub(crate) fn with_prefetch(mut self, prefetch: Prefetch) -> Self {
+        self.0.prefetch = prefetch;
+        self
     }
 
     /// Takes deltas from `recent` instead of downloading them. Call it before the first read.
@@ -100,6 +121,7 @@ struct Downloads {
     /// The index of the next delta to return.
     position: usize,
     requests: VecDeque<Request>,
+    prefetch: Prefetch,
     /// The remaining entries of the current pack, by the index of their delta.
     entries: HashMap<usize, Bytes>,
 }
@@ -121,8 +143,17 @@ impl Downloads {
             requests.push_back(Request { first, pack, size_bytes, task: None });
             first += pack.map_or(1, |(_, count)| count);
         }
-        let (store, keys, deltas) = (store.clone(), keys.clone(), deltas.to_vec());
-        Self { store, keys, data_keys: HashMap::new(), deltas, position: 0, requests, entries: HashMap::new() }
+
+        Self {
+            store: store.clone(),
+            keys: keys.clone(),
+            data_keys: HashMap::new(),
+            deltas: deltas.to_vec(),
+            position: 0,
+            requests,
+            prefetch: Prefetch::Fast,
+            entries: HashMap::new(),
+        }
     }
 
     async fn next(&mut self) -> Result<Option<(DeltaName, Content)>, DeltaError> {
@@ -146,7 +177,7 @@ impl Downloads {
     }
 
     fn prefetch(&mut self) {
-        let count = prefetch_count(self.requests.iter().map(|request| request.size_bytes));
+        let count = prefetch_count(self.prefetch, self.requests.iter().map(|request| request.size_bytes));
         for request in self.requests.iter_mut().take(count).filter(|request| request.task.is_none()) {
             let (store, pack, (name, _)) = (self.store.clone(), request.pack, self.deltas[request.first]);
             request.task = Some(AbortOnDropHandle::new(tokio::spawn(async move {
@@ -208,11 +239,11 @@ impl Downloads {
 }
 
 /// Returns how many of the next objects to download at once.
-fn prefetch_count(sizes: impl Iterator<Item = u64>) -> usize {
+fn prefetch_count(prefetch: Prefetch, sizes: impl Iterator<Item = u64>) -> usize {
     let mut total = 0_u64;
     let fits = |size_bytes: &u64| {
         total = total.saturating_add(*size_bytes);
-        total <= MAX_BUFFERED_BYTES.into()
+        total <= prefetch.max_bytes()
     };
     sizes.take(CONCURRENCY).take_while(fits).count().max(1)
 }
@@ -237,13 +268,14 @@ mod tests {
         #[test]
         fn prefetch_is_bounded_in_bytes(
             sizes in prop::collection::vec(prop_oneof![0..2_u64 << 20, 0..200_u64 << 20, Just(u64::MAX)], 1..60),
+            prefetch in prop_oneof![Just(Prefetch::Fast), Just(Prefetch::LowMemory)],
         ) {
             let mut before = 0;
             for next in 0..sizes.len() {
-                let until = next + prefetch_count(sizes[next..].iter().copied());
+                let until = next + prefetch_count(prefetch, sizes[next..].iter().copied());
                 prop_assert!(until > next && until <= sizes.len() && until >= before);
                 let bytes = sizes[next..until].iter().fold(0, |sum: u64, size| sum.saturating_add(*size));
-                prop_assert!(bytes <= MAX_BUFFERED_BYTES.into() || until == next + 1);
+                prop_assert!(bytes <= prefetch.max_bytes() || until == next + 1);
                 before = until;
             }
         }
@@ -251,6 +283,12 @@ mod tests {
 
     #[test]
     fn default_size_deltas_are_fetched_at_full_concurrency() {
-        assert_eq!(prefetch_count([1 << 20; 40].into_iter()), CONCURRENCY);
+        assert_eq!(prefetch_count(Prefetch::Fast, [1 << 20; 40].into_iter()), CONCURRENCY);
+    }
+
+    #[test]
+    fn low_memory_limits_only_large_deltas() {
+        assert_eq!(prefetch_count(Prefetch::LowMemory, [1 << 20; 40].into_iter()), 2);
+        assert_eq!(prefetch_count(Prefetch::LowMemory, [100_000; 40].into_iter()), CONCURRENCY);
     }
 }

@@ -3,7 +3,7 @@
 //! Records are written where etcd would write them, preserving revisions, versions and leases at any target revision.
 //! The raft position and later compactions are not replayed; clients do not depend on them.
 
-use super::reader::{CONCURRENCY, DeltaReader};
+use super::reader::{CONCURRENCY, DeltaReader, Prefetch};
 use super::{Chain, Delta, DeltaError, DeltaName, Packs, RevisionDigest, Stream, list_between, list_usable};
 use crate::bolt::{BoltError, Extension, Tail};
 use crate::database::{Database, DatabaseError, Lease, Record};
@@ -94,9 +94,34 @@ pub async fn replay_into(
     store: &Arc<dyn Store>,
     keys: &Keys,
     stream: Stream,
-    (file, path): (File, &Utf8Path),
+    database: (File, &Utf8Path),
     wanted: Revision,
     packs: Packs,
+    added_bytes: &AtomicU64,
+) -> Result<Revision, ReplayError> {
+    let options = FetchOptions { packs, prefetch: Prefetch::Fast };
+    apply_chains(store, keys, stream, database, wanted, options, added_bytes).await
+}
+
+/// Like [`replay_into`], but downloads only one pack ahead.
+pub async fn replay_with_low_memory(
+    store: &Arc<dyn Store>,
+    keys: &Keys,
+    stream: Stream,
+    database: (File, &Utf8Path),
+    wanted: Revision,
+) -> Result<Revision, ReplayError> {
+    let options = FetchOptions { packs: Packs::Use, prefetch: Prefetch::LowMemory };
+    apply_chains(store, keys, stream, database, wanted, options, &AtomicU64::new(0)).await
+}
+
+async fn apply_chains(
+    store: &Arc<dyn Store>,
+    keys: &Keys,
+    stream: Stream,
+    (file, path): (File, &Utf8Path),
+    wanted: Revision,
+    options: FetchOptions,
     added_bytes: &AtomicU64,
 ) -> Result<Revision, ReplayError> {
     let failed = |source| ReplayError::Database { path: path.to_owned(), source };
@@ -134,7 +159,7 @@ pub async fn replay_into(
         let deltas = deltas.into_iter().map(|name| (name, candidates[&name])).collect();
         let (sender, receiver) = mpsc::channel(CONCURRENCY);
         let applying = in_thread(move || replay.add_all(receiver));
-        let (fetched, applied) = tokio::join!(fetch(store, keys, deltas, packs, sender, added_bytes), applying);
+        let (fetched, applied) = tokio::join!(fetch(store, keys, deltas, options, sender, added_bytes), applying);
         let divergence;
         (replay, divergence) = applied.map_err(failed)?;
         let Some(error) = divergence.or(fetched.err()) else { break };
@@ -169,18 +194,24 @@ pub(super) struct DecodedDelta {
     permit: OwnedSemaphorePermit,
 }
 
+#[derive(Clone, Copy)]
+pub(super) struct FetchOptions {
+    pub(super) packs: Packs,
+    pub(super) prefetch: Prefetch,
+}
+
 /// Downloads deltas concurrently, and sends them decoded and in order until one fails. Returns `Ok` early if the
 /// receiver is dropped.
 pub(super) async fn fetch(
     store: &Arc<dyn Store>,
     keys: &Keys,
     deltas: Vec<(DeltaName, u64)>,
-    packs: Packs,
+    options: FetchOptions,
     sender: mpsc::Sender<DecodedDelta>,
     added_bytes: &AtomicU64,
 ) -> Result<(), DeltaError> {
     let memory = Arc::new(Semaphore::new(MAX_DECODED_BYTES as usize));
-    let mut reader = DeltaReader::new(store, keys, &deltas, packs).await;
+    let mut reader = DeltaReader::new(store, keys, &deltas, options.packs).await.with_prefetch(options.prefetch);
     while let Some((name, delta)) = reader.next().await? {
         let bytes: usize = delta.records.iter().map(|record| size_of::<Record>() + record.value.len()).sum();
         let taken = u32::try_from(bytes).unwrap_or(u32::MAX).min(MAX_DECODED_BYTES);

@@ -5,7 +5,7 @@
 
 use crate::catalogue::Contents;
 use crate::choice::{SelectionCriteria, Trust, choose};
-use crate::delta::{self, Chain, DeltaError, DeltaName, DeltaReader, EncodedDelta, Packs, Stream, Writer};
+use crate::delta::{self, Chain, DeltaError, DeltaName, DeltaReader, EncodedDelta, Packs, Prefetch, Stream, Writer};
 use crate::keys::{KeyError, KeyLocation, Keys};
 use crate::snapshot::MAX_MANIFEST_BYTES;
 use crate::store::{Key, Stamp, Store, Version};
@@ -131,7 +131,9 @@ impl Auditor {
     /// Checks deltas and their data keys, up to the first that cannot be read.
     async fn check_deltas(&self, listed: &BTreeMap<DeltaName, (u64, Stamp)>, depth: Depth) -> Result<(), DeltaError> {
         let unchecked = self.unchecked(listed, depth);
-        let mut reader = DeltaReader::new(&self.store, &self.keys, &unchecked, Packs::Ignore).await;
+        let mut reader = DeltaReader::new(&self.store, &self.keys, &unchecked, Packs::Ignore)
+            .await
+            .with_prefetch(Prefetch::LowMemory);
         while let Some((name, _)) = reader.next().await? {
             let (size_bytes, stamp) = listed[&name];
             self.checked().deltas.insert(name, (size_bytes, Some(stamp)));

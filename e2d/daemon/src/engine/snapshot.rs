@@ -24,6 +24,8 @@ const UPLOAD_TIMEOUT: Duration = Duration::from_mins(10);
 const PUMP_ERROR_GRACE: Duration = Duration::from_secs(1);
 /// The timeout for each chunk of etcd's snapshot stream.
 const CHUNK_TIMEOUT: Duration = Duration::from_secs(30);
+/// The capacity of the pipe from etcd to the upload. HTTP/2 and the encoder have their own buffers.
+const PIPE_BYTES: usize = 256 << 10;
 
 impl Engine {
     /// Returns the receipt of a verified snapshot of the running etcd (S15). Uploads a new one and reads it back,
@@ -205,7 +207,7 @@ pub(crate) async fn write(
     statement: &SnapshotMetadata,
 ) -> Result<StoredSnapshot, String> {
     let snapshot = client.with_timeout(CHUNK_TIMEOUT).snapshot().await.map_err(|error| chain(&error))?;
-    let (sink, source) = tokio::io::duplex(1 << 20);
+    let (sink, source) = tokio::io::duplex(PIPE_BYTES);
     write_from(store, keys, statement, source, tokio::spawn(pump(snapshot, sink, store.patience(0)))).await
 }
 

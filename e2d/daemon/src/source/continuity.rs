@@ -12,7 +12,7 @@ use super::{Connection, SourceError};
 use camino::Utf8Path;
 use e2d_backup::bolt::BoltError;
 use e2d_backup::database::{Database, DatabaseError};
-use e2d_backup::delta::{self, Packs, ReplayError, Stream};
+use e2d_backup::delta::{self, ReplayError, Stream};
 use e2d_backup::keys::{KeyError, Keys, MasterKeyError};
 use e2d_backup::snapshot::{self, FetchError};
 use e2d_backup::store::{Disposition, Store, StoreError};
@@ -26,7 +26,6 @@ use etcd_client::{GetOptions, GetResponse};
 use page::Page;
 use std::fs::File;
 use std::sync::Arc;
-use std::sync::atomic::AtomicU64;
 use tokio::sync::mpsc;
 
 pub(crate) enum Verdict {
@@ -111,8 +110,7 @@ async fn check(
 
     let file = Box::pin(snapshot::fetch_unnamed(&**store, keys, &base.archive, scratch)).await?;
     let target = (file.try_clone().map_err(HistoryError::from)?, scratch);
-    let progress = AtomicU64::new(0);
-    let revision = Box::pin(delta::replay_into(store, keys, stream, target, listed, Packs::Use, &progress)).await?;
+    let revision = Box::pin(delta::replay_with_low_memory(store, keys, stream, target, listed)).await?;
     compare(connection, file, revision, scratch).await?;
 
     if !delta::list(&**store, stream, revision).await?.is_empty() {
