@@ -4,6 +4,7 @@
 //! writes one epoch, through one connection, in one term of the writer's lease. Within a session, the core plans the
 //! backups as it does for `e2d run`. `driver` applies both plans, and `assess` says whether the backups are current.
 
+mod allocator;
 mod assess;
 mod driver;
 mod event;
@@ -59,6 +60,7 @@ pub(crate) fn run(config: AgentConfig) -> Result<(), Failure> {
     fs_err::write(config.site.data_dir.join(DATA_DIR_MARKER), "")
         .map_err(|error| Failure::failed(error).reason(Code::LocalWriteFailed))?;
 
+    allocator::map_large_buffers();
     let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build();
     let runtime = runtime.map_err(internal_error)?;
     let result = runtime.block_on(runtime.spawn(serve(config)));

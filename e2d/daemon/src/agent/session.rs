@@ -6,7 +6,7 @@
 use super::assess::Problem;
 use super::event::{Outcome, SessionEvent};
 use super::plan::Break;
-use super::{Context, EVENT_QUEUE, observe};
+use super::{Context, EVENT_QUEUE, allocator, observe};
 use crate::admin::request::Request;
 use crate::agent_store::AgentStoreError;
 use crate::code::Code;
@@ -138,7 +138,12 @@ impl Session {
 
         let events = self.events.clone();
         self.tasks.spawn(async move {
-            let _ = events.send(task.await).await;
+            // The continuity proof and each action should not add their peak to what earlier work has freed.
+            allocator::release_free_pages();
+            let event = task.await;
+            allocator::release_free_pages();
+
+            let _ = events.send(event).await;
         });
     }
 }
