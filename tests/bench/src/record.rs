@@ -105,9 +105,11 @@ impl Series {
         sorted.get(rank.checked_sub(1)?).copied()
     }
 
-    /// Returns the largest sample.
+    /// Returns the largest sample, or the smallest of a rate.
     pub(crate) fn worst(&self) -> Option<f64> {
-        self.sorted().last().copied()
+        let sorted = self.sorted();
+        let is_rate = self.unit.ends_with("/s");
+        if is_rate { sorted.first().copied() } else { sorted.last().copied() }
     }
 
     fn sorted(&self) -> Vec<f64> {
@@ -179,6 +181,15 @@ mod tests {
         assert_eq!(series(&[4.0, 1.0]).median(), Some(2.5));
         assert_eq!(series(&[9.0, 1.0, 2.0]).median(), Some(2.0));
         assert_eq!(series(&[]).median(), None);
+    }
+
+    #[test]
+    fn worst_rate_is_the_lowest() {
+        let times = series(&[2.0, 1.0, 3.0]);
+        assert_eq!(times.worst(), Some(3.0));
+
+        let rates = Series { unit: "puts/s".into(), ..times };
+        assert_eq!(rates.worst(), Some(1.0));
     }
 
     #[test]
