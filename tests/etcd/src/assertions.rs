@@ -171,6 +171,11 @@ impl Cluster {
         Ok(String::from_utf8(output.stdout)?)
     }
 
+    /// Waits until the store has a snapshot. An earlier write may be in that snapshot, and then gets no delta.
+    pub fn wait_for_first_snapshot(&self) -> Result<()> {
+        wait_for(WAIT_TIMEOUT, "the first snapshot", || self.latest_snapshot()).map(drop)
+    }
+
     /// Waits until a verified snapshot has every acknowledged write.
     pub fn wait_for_snapshot(&self) -> Result<()> {
         let newest = self.latest_revision();

@@ -67,7 +67,10 @@ fn backups_are_restorable_after_the_ca_is_lost() -> Result<()> {
 #[test]
 fn lost_lineage_object_is_rebuilt_from_snapshots() -> Result<()> {
     let (mut cluster, _) = Setup::new("lineage_lost", 3).snapshot_interval("1h").bootstrap()?;
+    cluster.wait_for_first_snapshot()?;
+    cluster.wait_serving("after the first snapshot")?;
     cluster.wait_for_delta()?;
+
     let before = cluster.latest_revision();
     cluster.stop_all(Duration::ZERO)?;
     cluster.all().try_for_each(|n| cluster.wipe(n))?;

@@ -121,6 +121,7 @@ fn quorum_loss_without_a_store_is_recovered_after_adding_one() -> Result<()> {
 #[test]
 fn point_in_time_restore_keeps_earlier_writes() -> Result<()> {
     let (mut cluster, _) = Setup::new("point_in_time", 3).snapshot_interval("1h").bootstrap()?;
+    cluster.wait_for_first_snapshot()?;
     cluster.wait_serving("before the restore point")?;
     let kept = cluster.latest_revision();
     // Deltas are written once per second, so restore times have a resolution of one second.
