@@ -55,7 +55,7 @@ pub async fn compare(
         let deltas = pending.iter().map(|(name, size)| (*name, *size)).collect();
         let (sender, receiver) = mpsc::channel(CONCURRENCY);
         let comparing = in_thread(move || history.compare_all(receiver));
-        let options = FetchOptions { packs: Packs::Ignore, prefetch: Prefetch::LowMemory };
+        let options = FetchOptions { packs: Packs::Ignore, prefetch: Prefetch::Fast };
         let (fetched, compared) = tokio::join!(fetch(store, keys, deltas, options, sender, &read_bytes), comparing);
         let conflict;
         (history, conflict) = compared.map_err(failed)?;
