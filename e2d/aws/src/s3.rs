@@ -50,6 +50,7 @@ pub struct S3Store {
     /// The client for the bucket's region, once S3 has redirected a request.
     redirected: Mutex<Option<Client>>,
     sse: Option<Sse>,
+    concurrent_parts: usize,
     /// Set once the server has passed the conditional write probe.
     conditions_verified: OnceCell<()>,
 }
@@ -74,13 +75,26 @@ impl S3Store {
             )
         };
         let connection = Connection::new(options, Arc::new(build));
-        Self { bucket, connection, redirected: Mutex::new(None), sse: None, conditions_verified: OnceCell::new() }
+        Self {
+            bucket,
+            connection,
+            redirected: Mutex::new(None),
+            sse: None,
+            concurrent_parts: upload::MAX_CONCURRENT_PARTS,
+            conditions_verified: OnceCell::new(),
+        }
     }
 
     /// Requests server-side encryption on every upload. With `None`, the bucket's default applies.
     #[must_use]
     pub fn with_sse(self, sse: Option<Sse>) -> Self {
         Self { sse, ..self }
+    }
+
+    /// Buffers two parts of a large upload instead of three. That is slower if the network is the bottleneck.
+    #[must_use]
+    pub fn with_low_memory(self) -> Self {
+        Self { concurrent_parts: upload::LOW_MEMORY_PARTS, ..self }
     }
 
     /// Takes the credentials and the endpoint from this AWS profile instead of the environment.

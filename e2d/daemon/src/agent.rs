@@ -108,8 +108,7 @@ impl Context {
                 .reason(Code::StorePathInvalid)
         };
         let state_dir = datadir::state_dir(&camino::absolute_utf8(&site.data_dir).map_err(bad_path)?);
-        let store =
-            store::open(site).and_then(|store| store.ok_or(io::ErrorKind::NotFound.into())).map_err(bad_path)?;
+        let store = store::open_with_low_memory(site).map_err(bad_path)?;
 
         let bad_key = |error: store::KeysError| {
             Failure::with_hint(Exit::BadConfiguration, error, "check the backup encryption keys; nothing was changed")

@@ -21,6 +21,15 @@ pub(crate) fn open(site: &Site) -> io::Result<Option<Arc<dyn Store>>> {
     connect(&site.store_access())
 }
 
+/// Like [`open`], but uploads use less memory, and a store must be configured.
+pub(crate) fn open_with_low_memory(site: &Site) -> io::Result<Arc<dyn Store>> {
+    let access = site.store_access();
+    match &access.url {
+        StoreUrl::Bucket(name) => Ok(Arc::new(bucket(&access, name).with_low_memory())),
+        _ => connect(&access)?.ok_or(io::ErrorKind::NotFound.into()),
+    }
+}
+
 /// Opens a replica or the source of a restore, and loads its master keys.
 pub(crate) fn open_secondary(access: &StoreAccess) -> Result<KeyedStore, KeysError> {
     let store =

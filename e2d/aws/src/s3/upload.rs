@@ -1,6 +1,6 @@
 //! Uploads large objects with [multipart uploads].
 //!
-//! One part is filled while earlier ones upload, each with retries, so memory holds three parts. The object is
+//! One part is filled while earlier ones upload, each with retries, so memory holds up to three. The object is
 //! invisible until the upload completes. A failed or cancelled upload is aborted; parts left by a crashed process are
 //! left to the bucket's lifecycle rules.
 //!
@@ -27,7 +27,9 @@ use tokio::task::JoinSet;
 /// The size of every part but the last, which is S3's minimum. 10,000 parts limit an object to 52 GB (after compression).
 const PART_BYTES: usize = 5 * 1024 * 1024;
 /// The maximum number of parts in flight. At the limit, the next part is read only after one of them completes.
-const MAX_CONCURRENT_PARTS: usize = 3;
+pub(super) const MAX_CONCURRENT_PARTS: usize = 3;
+/// The lowest limit at which reading and uploading still overlap.
+pub(super) const LOW_MEMORY_PARTS: usize = 2;
 /// The checksum with which the server verifies each part. It must be the same for all parts, and declared when the
 /// upload is created.
 const CHECKSUM_ALGORITHM: ChecksumAlgorithm = ChecksumAlgorithm::Crc32;
@@ -59,7 +61,7 @@ pub(super) async fn upload(
     }
     store.verify_conditional_writes().await?;
     let upload = Upload::begin(store, key, object).await?;
-    let done = match upload.send(first, source).await {
+    let done = match upload.send(first, source, store.concurrent_parts).await {
         Ok((parts, size_bytes)) => upload.complete(parts).await.map(|()| size_bytes),
         Err(error) => Err(error),
     };
@@ -183,6 +185,7 @@ impl Upload {
         &self,
         first: Bytes,
         source: &mut (dyn AsyncRead + Send + Unpin),
+        concurrent_parts: usize,
     ) -> Result<(Vec<CompletedPart>, u64), StoreError> {
         let failed = |source| StoreError::Source { object: self.target.object.clone(), source };
         let mut in_flight = JoinSet::new();
@@ -199,7 +202,7 @@ impl Upload {
             // Read the next part only while an upload slot is free, which bounds memory.
             let mut reading = pin!(read_part(source));
             next_part = loop {
-                let has_capacity = in_flight.len() < MAX_CONCURRENT_PARTS;
+                let has_capacity = in_flight.len() < concurrent_parts;
                 tokio::select! {
                     biased;
                     // Report a failed part immediately, even if the source has stalled.

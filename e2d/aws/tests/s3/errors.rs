@@ -78,6 +78,29 @@ async fn server_that_ignores_conditions_is_rejected() -> Result<()> {
     bucket.passed()
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn failing_upload_buffers_a_bounded_number_of_parts() -> Result<()> {
+    const SOURCE_BYTES: u64 = 100 << 20;
+    let bucket = Fixture::versitygw("buffered_parts")?;
+    bucket.proxy.set_handler(|request| {
+        let is_part = request.uri().query().is_some_and(|query| query.contains("partNumber"));
+        if is_part { ProxyAction::Reject(503) } else { ProxyAction::Pass }
+    });
+
+    let buffered_mib = async |store: S3Store| {
+        let mut source = tokio::io::repeat(1).take(SOURCE_BYTES);
+        let result = store.put_stream(&Key::new("large")?, &mut source).await;
+        ensure!(result.is_err(), "the upload succeeded without its parts");
+        Ok((SOURCE_BYTES - source.limit()) >> 20)
+    };
+    let name = Bucket::new(&format!("{}/parts", S3Server::BUCKET))?;
+    let open = || S3Store::new(name.clone(), test_options(bucket.proxy.endpoint()));
+
+    let buffered = (buffered_mib(open()).await?, buffered_mib(open().with_low_memory()).await?);
+    ensure!(buffered == (15, 10), "{buffered:?}");
+    Ok(())
+}
+
 /// S3, T4: failed upload parts are retried, a lost write response is reported as ambiguous, and a truncated download is
 /// an error.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -9,6 +9,9 @@ use tokio::io::{AsyncRead, AsyncWrite};
 use tonic::transport::{Endpoint, Uri};
 use tower::service_fn;
 
+/// How much of a response etcd may send ahead of its reader. The default of 2 MiB stays full throughout a snapshot.
+const STREAM_WINDOW_BYTES: u32 = 512 << 10;
+
 impl Client {
     /// Creates a client on an established connection. Once that closes, every call fails. `address` appears in errors.
     ///
@@ -22,7 +25,8 @@ impl Client {
             let closed = || ConnectError(io::Error::other("the connection was closed"));
             std::future::ready(stream.take().ok_or_else(closed))
         });
-        let channel = Endpoint::from_static("http://etcd").connect_with_connector_lazy(connector);
+        let endpoint = Endpoint::from_static("http://etcd").initial_stream_window_size(STREAM_WINDOW_BYTES);
+        let channel = endpoint.connect_with_connector_lazy(connector);
 
         let call = Call { name: "connect", address: &address, is_write: false };
         let raw = Box::pin(etcd_client::Client::from_channel(etcd_client::Channel::Tonic(channel.clone()), None)).await;
