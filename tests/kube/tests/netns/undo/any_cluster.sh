@@ -101,10 +101,14 @@ stored() {
     etcdctl --endpoints 127.0.0.1:12379 get --print-value-only "$PREFIX/$1"
 }
 
-# Prints a digest of all values in cluster N, except the Leases, which the API server renews.
+# Prints a digest of all values in cluster N, except the Leases and the peer address, which the API server renews.
 digest() {
     local etcdctl=(etcdctl --endpoints "127.0.0.1:${1}2379")
-    { "${etcdctl[@]}" get / $PREFIX/leases/; "${etcdctl[@]}" get --from-key $PREFIX/leases0; } | sha256sum
+    {
+        "${etcdctl[@]}" get / $PREFIX/leases/
+        "${etcdctl[@]}" get $PREFIX/leases0 $PREFIX/peerserverleases/
+        "${etcdctl[@]}" get --from-key $PREFIX/peerserverleases0
+    } | sha256sum
 }
 
 # Runs a command of control-plane on cluster 1. The variables `config`, `keys` and `prefix` replace its settings.
