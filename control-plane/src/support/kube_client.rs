@@ -10,6 +10,8 @@ use std::fmt::Debug;
 use std::time::Duration;
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
+/// For commands that one failed request ends. It includes the TLS handshake, which is slow on an overloaded server.
+pub(crate) const LONG_CONNECT_TIMEOUT: Duration = Duration::from_secs(15);
 const READ_TIMEOUT: Duration = Duration::from_secs(20);
 const PAGE_SIZE: u32 = 250;
 
@@ -24,7 +26,21 @@ pub(crate) async fn from_kubeconfig(
     kubeconfig: Result<Kubeconfig, KubeconfigError>,
     context: Option<String>,
 ) -> Result<Client> {
-    Client::try_from(config(kubeconfig, context).await?).map_err(|error| match error {
+    build(config(kubeconfig, context).await?)
+}
+
+/// Like [`from_kubeconfig`], with [`LONG_CONNECT_TIMEOUT`].
+pub(crate) async fn with_long_timeout(
+    kubeconfig: Result<Kubeconfig, KubeconfigError>,
+    context: Option<String>,
+) -> Result<Client> {
+    let mut config = config(kubeconfig, context).await?;
+    config.connect_timeout = Some(LONG_CONNECT_TIMEOUT);
+    build(config)
+}
+
+fn build(config: Config) -> Result<Client> {
+    Client::try_from(config).map_err(|error| match error {
         // The default message includes the plugin's standard output, which may hold a token.
         kube::Error::Auth(kube::client::AuthError::AuthExecRun { cmd, out }) => {
             anyhow!("{cmd} failed ({}): {}", out.status, String::from_utf8_lossy(&out.stderr).trim())
@@ -106,14 +122,28 @@ mod slow {
         }
     }
 
+    fn kubeconfig(scheme: &str, listener: &TcpListener) -> String {
+        format!(
+            "{{current-context: a, contexts: [{{name: a, context: {{cluster: a}}}}], \
+             clusters: [{{name: a, cluster: {{server: '{scheme}://{}', insecure-skip-tls-verify: true}}}}]}}",
+            listener.local_addr().unwrap()
+        )
+    }
+
+    #[tokio::test]
+    async fn the_long_timeout_waits_for_a_slow_handshake() {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let client = with_long_timeout(Kubeconfig::from_yaml(&kubeconfig("https", &listener)), None).await.unwrap();
+        let mut request = Box::pin(client.apiserver_version());
+
+        timeout(CONNECT_TIMEOUT + DELAY, &mut request).await.unwrap_err();
+        timeout(LONG_CONNECT_TIMEOUT, request).await.unwrap().unwrap_err();
+    }
+
     #[tokio::test]
     async fn the_read_timeout_starts_with_the_request() {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let kubeconfig = format!(
-            "{{current-context: a, contexts: [{{name: a, context: {{cluster: a}}}}], \
-             clusters: [{{name: a, cluster: {{server: 'http://{}', insecure-skip-tls-verify: true}}}}]}}",
-            listener.local_addr().unwrap()
-        );
+        let kubeconfig = kubeconfig("http", &listener);
         tokio::spawn(serve(listener, [Duration::ZERO, DELAY, Duration::from_hours(1)]));
 
         let mut settings = config(Kubeconfig::from_yaml(&kubeconfig), None).await.unwrap();

@@ -96,7 +96,11 @@ impl Admin {
                  `control-plane status`",
                 )
             })?;
-        self.client_at(controller)
+
+        // This server has just responded, so a slow connection means that it is busy.
+        let mut admin = self.clone();
+        admin.config.connect_timeout = Some(kube_client::LONG_CONNECT_TIMEOUT);
+        admin.client_at(controller)
     }
 
     /// Returns the address at which this machine reaches the first API server to report ready.

@@ -57,7 +57,7 @@ pub(super) async fn admin_client() -> Result<kube::Client> {
         credential: Credential::Inline { certificate: &certificate, key: &key },
     }
     .to_yaml();
-    kube_client::from_kubeconfig(kube::config::Kubeconfig::from_yaml(&text), None).await
+    kube_client::with_long_timeout(kube::config::Kubeconfig::from_yaml(&text), None).await
 }
 
 fn read_environment(path: &str) -> Result<BTreeMap<String, String>> {

@@ -167,7 +167,7 @@ impl Standalone {
             Some(path) => Kubeconfig::read_from(path),
             None => Kubeconfig::read(),
         };
-        kube_client::from_kubeconfig(kubeconfig, self.settings.context.clone()).await.map_err(|error| {
+        kube_client::with_long_timeout(kubeconfig, self.settings.context.clone()).await.map_err(|error| {
             let command = shell_command(&["kubectl", "config", "get-contexts"], &flags);
             let hint = format!("pass an administrator's --kubeconfig and --context; to check them, run `{command}`");
             invalid_settings(format!("cannot load the kubeconfig: {error}"), &hint)
