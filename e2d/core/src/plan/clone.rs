@@ -85,11 +85,14 @@ fn check_duplicate_member(world: &World) -> Verdict {
     }
 }
 
-/// Returns whether etcd lists this member at an IP address that is not this node's.
+/// Returns whether etcd lists this member at an IP address that is not this node's. Without a current member list,
+/// the saved address decides (S20).
 fn is_listed_elsewhere(world: &World, membership: &Membership) -> bool {
     let ip_of = |url: &str| safety::host(url)?.parse::<IpAddr>().ok();
     let listed = world.members().into_iter().flatten().find(|member| member.id == membership.member);
-    let Some(listed_ip) = listed.and_then(|member| ip_of(&member.peer_url)) else { return false };
+    let url = listed.map(|member| member.peer_url.as_str()).or_else(|| membership::expected_peer_url(world));
+
+    let Some(listed_ip) = url.and_then(ip_of) else { return false };
     ip_of(&world.me.peer_url) != Some(listed_ip)
 }
 

@@ -339,6 +339,10 @@ fn same_member_never_runs_on_two_machines() {
         assert!(!stops(&world), "a running etcd continues while the clone's is stopped");
         worlds::add_peer(&mut world, 9, twin(EtcdState::Open), Duration::from_secs(1));
         assert_eq!(stops(&world), expected, "listed at {listed}: {}", plan::plan(&world).report);
+
+        world.etcd.members = None;
+        world.state.home = Some(worlds::url(listed));
+        assert_eq!(stops(&world), expected, "saved at {listed}: {}", plan::plan(&world).report);
     }
 }
 
