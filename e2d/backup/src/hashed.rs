@@ -12,9 +12,9 @@ use std::thread::JoinHandle;
 
 /// The hash moves to a thread after this many bytes.
 const INLINE_BYTES: u64 = 1 << 20;
-const BUFFER_BYTES: usize = 256 << 10;
+const BUFFER_BYTES: usize = 128 << 10;
 /// The number of buffers that can wait for the thread.
-const SPARE_BUFFERS: usize = 4;
+const SPARE_BUFFERS: usize = 3;
 
 /// A reader or writer that computes the size and SHA-256 of the data passing through it.
 pub(crate) struct Hashed<T> {

@@ -3,7 +3,7 @@
 //! Unlike with a plain channel, **EOF is explicit**. If one side is dropped after a failure or cancellation, the
 //! other gets an error, so a truncated stream never looks complete.
 //!
-//! A pipe holds at most `DEPTH` + 2 chunks of `CHUNK_BYTES`: 1.5 MiB.
+//! A pipe holds at most `DEPTH` + 2 chunks of `CHUNK_BYTES`: 768 KiB.
 
 use bytes::{Bytes, BytesMut};
 use std::io::{self, Read, Write};
@@ -12,7 +12,7 @@ use std::task::{Context, Poll, ready};
 use tokio::io::{AsyncRead, AsyncReadExt, ReadBuf};
 use tokio::sync::mpsc;
 
-pub(crate) const CHUNK_BYTES: usize = 256 * 1024;
+pub(crate) const CHUNK_BYTES: usize = 128 * 1024;
 /// The channel capacity, in chunks.
 const DEPTH: usize = 4;
 

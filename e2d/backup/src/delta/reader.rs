@@ -34,7 +34,7 @@ impl Prefetch {
     fn max_bytes(self) -> u64 {
         match self {
             Self::Fast => 32 << 20,
-            Self::LowMemory => 2 << 20,
+            Self::LowMemory => 1 << 20,
         }
     }
 }
@@ -288,7 +288,7 @@ mod tests {
 
     #[test]
     fn low_memory_limits_only_large_deltas() {
-        assert_eq!(prefetch_count(Prefetch::LowMemory, [1 << 20; 40].into_iter()), 2);
-        assert_eq!(prefetch_count(Prefetch::LowMemory, [100_000; 40].into_iter()), CONCURRENCY);
+        assert_eq!(prefetch_count(Prefetch::LowMemory, [512 << 10; 40].into_iter()), 2);
+        assert_eq!(prefetch_count(Prefetch::LowMemory, [50_000; 40].into_iter()), CONCURRENCY);
     }
 }
