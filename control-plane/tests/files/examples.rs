@@ -3,6 +3,7 @@
 use crate::workspace::Workspace;
 use clap::Command;
 use control_plane::cli;
+use e2d_testkit::repository_path;
 use serde_json::Value;
 
 fn examples(command: &Command) -> Vec<String> {
@@ -90,7 +91,7 @@ fn the_version_includes_the_commit() {
     let json: Value = serde_json::from_str(&workspace.run("version --output json", 0).stdout).unwrap();
     let version = env!("CARGO_PKG_VERSION");
     assert_eq!(json["version"], version);
-    let head = workspace.shell(&format!("git -C '{}' rev-parse --verify --short=12 HEAD", env!("CARGO_MANIFEST_DIR")));
+    let head = workspace.shell(&format!("git -C '{}' rev-parse --verify --short=12 HEAD", repository_path("")));
     if head.code == Some(0) && option_env!("E2D_BUILD_COMMIT").is_none() {
         assert_eq!(json["commit"].as_str().unwrap().trim_end_matches("-dirty"), head.stdout.trim());
     }

@@ -1,8 +1,8 @@
 //! The package that `installer` and `up` assemble, and the AWS flags of `boot`.
 
 use crate::workspace::Workspace;
+use e2d_testkit::repository_path;
 
-const REPOSITORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
 const BOOT: &str = "boot --file clusters.yaml --machine machine.yaml --secrets secrets --controllers 10.0.0.1 \
     --root disk --backups s3://bucket/prod/";
 
@@ -39,7 +39,7 @@ fn every_package_format_has_every_unit() {
             grep -F "\"$unit\"" "$repo/xtask/src/package/stage.rs"
             if grep WantedBy "$repo/deploy/systemd/$unit"; then grep -F $unit "$repo"/deploy/debian/*/prerm; fi
         done"#;
-    project.check(&format!("repo='{REPOSITORY}'; {script}"), 0);
+    project.check(&format!("repo='{}'; {script}", repository_path(".")), 0);
 }
 
 #[test]

@@ -1,5 +1,6 @@
 //! A temporary directory in which tests run `control-plane` without credentials or a network.
 
+use e2d_testkit::built_binary;
 use std::path::PathBuf;
 use std::process::{Command, Output};
 use tempfile::TempDir;
@@ -34,10 +35,10 @@ impl Workspace {
 
     /// Runs a shell script with `control-plane` in `PATH`. AWS calls go to a closed loopback port.
     pub(crate) fn shell(&self, script: &str) -> Run {
-        let binary = PathBuf::from(env!("CARGO_BIN_EXE_control-plane"));
+        let binary = built_binary("control-plane");
         let mut shell = Command::new("sh");
         shell.args(["-ec", script]).current_dir(self.0.path()).env_clear().env("HOME", self.0.path());
-        shell.env("PATH", format!("{}:/usr/bin:/bin", binary.parent().unwrap().display()));
+        shell.env("PATH", format!("{}:/usr/bin:/bin", binary.parent().unwrap()));
         shell.env("AWS_EC2_METADATA_DISABLED", "true").env("AWS_ENDPOINT_URL", "http://127.0.0.1:1");
         let Output { status, stdout, stderr } = shell.output().unwrap();
         let [stdout, stderr] = [stdout, stderr].map(|bytes| String::from_utf8(bytes).unwrap());

@@ -1,5 +1,6 @@
 //! What `control-plane boot` generates for a controller's Node and the node controller.
 
+use e2d_testkit::built_binary;
 use serde_json::{Value, json};
 use std::process::Command;
 
@@ -13,7 +14,7 @@ fn the_cluster_file_sets_the_master_taint_and_the_reserved_domains() {
     fs_err::write(path("clusters.yaml"), CLUSTER).unwrap();
     fs_err::write(path("machine.yaml"), "{node: c1, address: 10.0.0.1, zone: a, region: lab}").unwrap();
     for line in ["secrets store", "boot --secrets store --machine machine.yaml --controllers 10.0.0.1 --root root"] {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_control-plane"));
+        let mut command = Command::new(built_binary("control-plane"));
         let output =
             command.args(line.split(' ')).arg("--file=clusters.yaml").current_dir(&directory).output().unwrap();
         assert!(output.status.success(), "{output:?}");

@@ -5,7 +5,7 @@ use std::path::Path;
 
 #[test]
 fn no_corpus_input_panics_its_target() {
-    let corpora = Path::new(env!("CARGO_MANIFEST_DIR")).join("corpora");
+    let corpora = Path::new("corpora");
     for (name, target) in TARGETS {
         let mut replayed = 0;
         for entry in std::fs::read_dir(corpora.join(name)).unwrap_or_else(|error| panic!("{name}: {error}")) {
@@ -22,7 +22,7 @@ fn no_corpus_input_panics_its_target() {
 /// A corpus needs a valid input, or the fuzzer would rarely get past the parser's first checks.
 #[test]
 fn corpora_contain_valid_inputs() {
-    let file = |path: &str| std::fs::read(Path::new(env!("CARGO_MANIFEST_DIR")).join("corpora").join(path)).unwrap();
+    let file = |path: &str| std::fs::read(Path::new("corpora").join(path)).unwrap();
     assert!(e2d_backup::snapshot::Manifest::decode(&file("manifest/golden")).is_ok());
     assert!(e2d_core::state::lineage::Lineage::decode(&file("lineage/restored")).is_ok());
     assert!(e2d_core::state::node_state::NodeState::decode(&file("word/member")).is_ok());

@@ -125,7 +125,7 @@ fn seeds_match_the_current_encoders() {
         ("word/member", node_state(membership).encode()),
         ("packet/greeting", first_packet()),
     ];
-    let corpora = Path::new(env!("CARGO_MANIFEST_DIR")).join("corpora");
+    let corpora = Path::new("corpora");
     let released = std::fs::read(corpora.join("word/member-0.1.0")).unwrap();
     assert_eq!(
         NodeState::decode(&released),

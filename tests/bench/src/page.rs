@@ -194,7 +194,7 @@ mod tests {
 
     #[test]
     fn committed_page_matches_the_recorded_results() {
-        let dir = Utf8Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/reference/benchmarks");
+        let dir = e2d_testkit::repository_path("docs/reference/benchmarks");
         let committed = fs_err::read_to_string(dir.with_extension("md")).unwrap();
         let rendered = render(&read_records(&dir).unwrap()) + kept_part(&committed);
         assert_eq!(committed, rendered);

@@ -3,13 +3,13 @@
 use anyhow::{Context, Result, ensure};
 use camino::{Utf8Path, Utf8PathBuf};
 use control_plane::node::systemd::children;
-use e2d_testkit::{EtcdVersion, LogGate, NamespaceHandle, Network, Parts, Process, Scratch, run_command, wait_for};
+use e2d_testkit::{
+    EtcdVersion, LogGate, NamespaceHandle, Network, Parts, Process, Scratch, repository_path, run_command, wait_for,
+};
 use std::process::Command;
 use std::sync::Arc;
 use std::time::Duration;
 
-const SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/src/machine.sh");
-const UNITS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../deploy/systemd");
 const BOOT_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// A running test machine. Dropping it kills the machine.
@@ -85,7 +85,9 @@ impl Machine {
         let unshare =
             ["unshare", "--mount", "--pid", "--fork", "--kill-child", "--mount-proc", "--propagation=private"];
         let image = Parts::locate()?.machine(release)?;
-        let arguments = unshare.into_iter().chain(["sh", SCRIPT, image.as_str(), directory.as_str()]).map(String::from);
+        let script = repository_path("tests/kube/src/machine.sh");
+        let arguments =
+            unshare.into_iter().chain(["sh", script.as_str(), image.as_str(), directory.as_str()]).map(String::from);
         Ok(arguments.chain(mounts.iter().map(|mount| format!("--bind-ro={mount}"))).collect())
     }
 
@@ -259,9 +261,10 @@ fn install_units(scratch: &Scratch) -> Result<()> {
     }
     fs_err::write(authenticator.join("no-cloud.conf"), DISABLE_IMDS)?;
     fs_err::write(network.join("10-pods.conflist"), CNI_CONFIG)?;
-    fs_err::copy(format!("{UNITS}/controllers.sysusers"), users.join("controllers.conf"))?;
-    fs_err::copy(format!("{UNITS}/controllers.sysctl"), settings.join("50-controllers.conf"))?;
-    for entry in Utf8Path::new(UNITS).read_dir_utf8()? {
+    let sources = repository_path("deploy/systemd");
+    fs_err::copy(sources.join("controllers.sysusers"), users.join("controllers.conf"))?;
+    fs_err::copy(sources.join("controllers.sysctl"), settings.join("50-controllers.conf"))?;
+    for entry in sources.read_dir_utf8()? {
         let path = entry?.into_path();
         let name = path.file_name().context("the path has no file name")?;
         match path.extension() {

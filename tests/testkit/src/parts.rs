@@ -3,8 +3,9 @@
 //! `cargo xtask parts` installs them, and `cargo xtask test` passes their paths in environment variables. Plain `cargo
 //! test` uses the default locations.
 
+use crate::paths::beside_test;
 use anyhow::{Context, Result, bail};
-use camino::{Utf8Path, Utf8PathBuf};
+use camino::Utf8PathBuf;
 use std::fmt;
 use std::str::FromStr;
 
@@ -168,19 +169,13 @@ impl Parts {
             Utf8PathBuf::from(path)
         } else {
             let test = Utf8PathBuf::try_from(std::env::current_exe()?)?;
-            e2d_in_target_dir(&test).with_context(|| format!("{test} is not in a Cargo target directory"))?
+            beside_test(&test, "e2d").with_context(|| format!("{test} is not in a Cargo target directory"))?
         };
         if !binary.is_file() {
             bail!("e2d is not at {binary}; build it: cargo build -p e2d");
         }
         Ok(binary)
     }
-}
-
-/// Maps a test executable such as `target/debug/deps/name-hash` to `target/debug/e2d`.
-fn e2d_in_target_dir(test: &Utf8Path) -> Option<Utf8PathBuf> {
-    let deps = test.parent().filter(|dir| dir.file_name() == Some("deps"))?;
-    Some(deps.parent()?.join("e2d"))
 }
 
 #[cfg(test)]
@@ -199,11 +194,5 @@ mod tests {
         let parts = Parts { dir: Utf8PathBuf::from("/nowhere") };
         let error = parts.etcd(EtcdVersion::V3_5).unwrap_err().to_string();
         assert_eq!(error, "etcd 3.5 is not in /nowhere/etcd-3.5; install it: cargo xtask parts etcd-3.5");
-    }
-
-    #[test]
-    fn e2d_is_found_in_the_target_directory() {
-        assert_eq!(e2d_in_target_dir("/t/debug/deps/netns-1f".into()), Some("/t/debug/e2d".into()));
-        assert_eq!(e2d_in_target_dir("/t/debug/netns".into()), None);
     }
 }

@@ -63,7 +63,7 @@ mod tests {
 
     #[test]
     fn the_machines_run_the_pinned_runtime() {
-        let root = concat!(env!("CARGO_MANIFEST_DIR"), "/..");
+        let root = "..";
         let pins = fs_err::read_to_string(format!("{root}/deploy/aws/pins.txt")).unwrap();
         for (name, binaries) in RUNTIME {
             let modules = fs_err::read_to_string(format!("{root}/tests/parts/{name}/go.mod")).unwrap();

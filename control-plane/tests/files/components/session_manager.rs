@@ -1,8 +1,7 @@
 //! The script that installs the SSM agent, with a repository in a directory and stand-ins for APT and dpkg.
 
 use crate::workspace::Workspace;
-
-const HOST: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../deploy/aws/host");
+use e2d_testkit::repository_path;
 
 /// Creates a signed package, its key, and commands that record what would be installed.
 const REPOSITORY: &str = r#"mkdir -p bin repository/1/debian_amd64
@@ -23,7 +22,8 @@ fn only_a_package_with_the_pinned_signature_is_installed() {
     workspace.check(REPOSITORY, 0);
     let install = |variables: &str, code| {
         let environment = "PATH=$PWD/bin:$PATH SSM_AGENT_REPOSITORY=file://$PWD/repository SSM_AGENT_VERSION=1";
-        workspace.check(&format!("{environment} {variables} '{HOST}/install-ssm-agent'"), code).stderr
+        let script = repository_path("deploy/aws/host/install-ssm-agent");
+        workspace.check(&format!("{environment} {variables} '{script}'"), code).stderr
     };
     assert!(install("SSM_AGENT_VERSION=2", 1).contains("error: DownloadFailed"));
     assert!(install("", 1).contains("error: ChecksumMismatch"), "AWS's key must not verify the test package");
@@ -41,6 +41,7 @@ fn only_a_package_with_the_pinned_signature_is_installed() {
 
 #[test]
 fn the_pinned_key_has_the_published_fingerprint() {
-    let keys = Workspace::new().check(&format!("gpg --show-keys --with-colons '{HOST}/ssm-agent.asc'"), 0).stdout;
+    let file = repository_path("deploy/aws/host/ssm-agent.asc");
+    let keys = Workspace::new().check(&format!("gpg --show-keys --with-colons '{file}'"), 0).stdout;
     assert!(keys.contains("fpr:::::::::1C5B395CBE5E74E2F1CA21592784DBF388D19D46:"), "{keys}");
 }

@@ -2,16 +2,17 @@
 
 use crate::ec2::instance_id;
 use anyhow::Result;
-use e2d_testkit::{EtcdVersion, Parts, Process, Scratch, run_command, wait_for};
+use e2d_testkit::{EtcdVersion, Parts, Process, Scratch, built_binary, run_command, wait_for};
 use k8s_openapi::ByteString;
 use rcgen::{CertificateParams, DistinguishedName, DnType, KeyPair};
 use serde_json::{Value, json};
 use std::ffi::OsStr;
 use std::process::Command;
+use std::sync::LazyLock;
 use std::time::Duration;
 
 pub(super) const TIMEOUT: Duration = Duration::from_mins(2);
-pub(super) const CONTROL_PLANE: &str = env!("CARGO_BIN_EXE_control-plane");
+pub(super) static CONTROL_PLANE: LazyLock<String> = LazyLock::new(|| built_binary("control-plane").into());
 const TOKENS: &str =
     "admin,admin,1,system:masters\ncontroller,controller,2,cloud-lifecycle-controller\ndns,dns,3,control-plane:dns\n";
 const API_SERVER: &str = "--etcd-servers=http://127.0.0.1:2379 --advertise-address=10.0.0.1 --bind-address=127.0.0.1 \
@@ -114,12 +115,12 @@ impl<'a> Cluster<'a> {
              --service-cidr 10.96.0.0/16 --region us-west-2 --instance-id {}",
             instance_id(number)
         );
-        self.scratch.spawn(node, &mut self.command(CONTROL_PLANE, &arguments))
+        self.scratch.spawn(node, &mut self.command(CONTROL_PLANE.as_str(), &arguments))
     }
 
     /// Creates a bootstrap token, and returns the kubectl flags that use it.
     pub(super) fn create_token(&self) -> Result<&'static str> {
-        self.write_kubeconfig("bootstrap", &self.run(CONTROL_PLANE, "token create")?)?;
+        self.write_kubeconfig("bootstrap", &self.run(CONTROL_PLANE.as_str(), "token create")?)?;
         wait_for(TIMEOUT, "the token", || self.kubectl("--kubeconfig bootstrap get csr"))?;
         Ok("--kubeconfig bootstrap")
     }

@@ -56,7 +56,7 @@ impl Fixture {
         let keys = Keys::new(vec![Arc::new(FileKey::new(&[1; 32]))]);
         let mut fixture = Self { store, keys, dir, snapshots: vec![], history: vec![] };
         let path = fixture.path("db");
-        let snapshot = std::fs::read(format!("{}/tests/data/etcd-3.6/snap.db", env!("CARGO_MANIFEST_DIR"))).unwrap();
+        let snapshot = std::fs::read("tests/data/etcd-3.6/snap.db").unwrap();
         std::fs::write(&path, &snapshot[..snapshot.len() - 32]).unwrap();
         fixture.history = records(&path);
         for nonce in [1, 2] {

@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use std::io::Cursor;
 
 fn data(path: &str) -> Vec<u8> {
-    std::fs::read(format!("{}/tests/data/{path}", env!("CARGO_MANIFEST_DIR"))).unwrap()
+    std::fs::read(format!("tests/data/{path}")).unwrap()
 }
 
 fn expected(dir: &str) -> serde_json::Value {

@@ -37,7 +37,7 @@ struct Base {
 fn base() -> Base {
     let dir = tempfile::tempdir().unwrap();
     let path = Utf8Path::from_path(dir.path()).unwrap().join("db");
-    let snapshot = std::fs::read(format!("{}/tests/data/etcd-3.6/snap.db", env!("CARGO_MANIFEST_DIR"))).unwrap();
+    let snapshot = std::fs::read("tests/data/etcd-3.6/snap.db").unwrap();
     std::fs::write(&path, &snapshot[..snapshot.len() - 32]).unwrap();
     let (_, last) = open(&path).revisions().unwrap();
     Base { _dir: dir, path, last }

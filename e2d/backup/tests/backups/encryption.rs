@@ -15,7 +15,7 @@ use std::sync::Arc;
 const FORM: SnapshotForm = SnapshotForm::WithDigest;
 
 fn etcd_snapshot() -> Vec<u8> {
-    std::fs::read(format!("{}/tests/data/etcd-3.6/snap.db", env!("CARGO_MANIFEST_DIR"))).unwrap()
+    std::fs::read("tests/data/etcd-3.6/snap.db").unwrap()
 }
 
 fn file(secret: u8) -> Arc<dyn MasterKey> {

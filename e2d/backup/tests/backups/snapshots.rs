@@ -30,7 +30,7 @@ const WANTED: SelectionCriteria =
     SelectionCriteria { lineage: LINEAGE, epoch: Epoch(1), bounds: vec![], named: None, trust: Trust::Verified };
 
 fn etcd_snapshot() -> Vec<u8> {
-    std::fs::read(format!("{}/tests/data/etcd-3.6/snap.db", env!("CARGO_MANIFEST_DIR"))).unwrap()
+    std::fs::read("tests/data/etcd-3.6/snap.db").unwrap()
 }
 
 fn now() -> Timestamp {

@@ -19,7 +19,7 @@ mod tests {
     use std::path::PathBuf;
 
     fn scenario_dir() -> PathBuf {
-        PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/scenarios")
+        PathBuf::from("tests/scenarios")
     }
 
     #[expect(clippy::disallowed_methods, reason = "only this test writes the golden files")]

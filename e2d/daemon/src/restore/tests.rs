@@ -10,7 +10,7 @@ type Records = BTreeMap<Vec<u8>, Vec<u8>>;
 
 /// Copies a real database, and adds a bucket that is unknown to etcd and spans many pages.
 fn copy_fixture(name: &str, to: &Utf8Path) {
-    fs_err::copy(format!("{}/../backup/tests/data/{name}", env!("CARGO_MANIFEST_DIR")), to).unwrap();
+    fs_err::copy(format!("../backup/tests/data/{name}"), to).unwrap();
     let file = File::options().read(true).write(true).open(to).unwrap();
     let mut extension = Extension::new(Bolt::open(file).unwrap()).unwrap();
     let records = (0..5_000_u32).map(|n| (n.to_be_bytes().to_vec(), vec![7; 40])).collect();

@@ -3,14 +3,16 @@
 use crate::fixture::{Cluster, WAIT_TIMEOUT, base_log_gate};
 use anyhow::{Result, ensure};
 use camino::Utf8PathBuf;
-use e2d_testkit::{EtcdVersion, Parts, Process, is_waiting, run_command, user_keys, wait_for, write_private};
+use e2d_testkit::{
+    EtcdVersion, Parts, Process, is_waiting, repository_path, run_command, user_keys, wait_for, write_private,
+};
 use serde_json::Value;
 use std::os::unix::fs::symlink;
 use std::process::Command;
 
 /// Returns the path of a backup fixture written by Go e2d or etcdctl.
 fn fixture_path(path: &str) -> Utf8PathBuf {
-    Utf8PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/../backup/tests/data")).join(path)
+    repository_path("e2d/backup/tests/data").join(path)
 }
 
 /// Checks that the node has the same keys as the fixture, and that the restore marker is its only key under `/_e2d`.

@@ -2,7 +2,7 @@
 
 use crate::fixture::{Cluster, WAIT_TIMEOUT, base_log_gate};
 use anyhow::{Result, ensure};
-use e2d_testkit::{EtcdVersion, Proxy, ProxyAction, wait_for};
+use e2d_testkit::{EtcdVersion, Proxy, ProxyAction, repository_path, wait_for};
 use std::io::{Read as _, Write as _};
 use std::net::TcpStream;
 use std::time::Duration;
@@ -11,10 +11,8 @@ use std::time::Duration;
 fn restore_until_gated(test: &str, version: EtcdVersion) -> Result<(Cluster, Proxy)> {
     let mut cluster = Cluster::new(test, version, 1)?;
     let proxy = cluster.use_s3_store()?;
-    cluster.sh(
-        0,
-        concat!("e2d snapshot import ", env!("CARGO_MANIFEST_DIR"), "/../backup/tests/data/old-etcdctl/snap.db"),
-    )?;
+    let snapshot = repository_path("e2d/backup/tests/data/old-etcdctl/snap.db");
+    cluster.sh(0, &format!("e2d snapshot import {snapshot}"))?;
     proxy.set_handler(|request| {
         let goes_live = request.uri().path().ends_with("/lineage") && request.headers().contains_key("if-match");
         if goes_live { ProxyAction::Reject(503) } else { ProxyAction::Pass }

@@ -1,12 +1,12 @@
 //! Generated reference pages, man pages and the sample configuration.
 
 use crate::{commands, keys, scratch, strings};
+use e2d_testkit::repository_path;
 use e2d_tests_cli::Run;
 use std::fs;
-use std::path::Path;
 
 fn reference(name: &str) -> String {
-    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/reference").join(name);
+    let path = repository_path("docs/reference").join(name);
     fs::read_to_string(path).unwrap_or_default()
 }
 

@@ -32,8 +32,7 @@ fn version_and_commit_are_shown_everywhere() {
     let (version, commit) = (env!("CARGO_PKG_VERSION"), json["commit"].as_str().unwrap());
     assert_eq!(json["version"], version);
     let mut git = std::process::Command::new("git");
-    let head =
-        git.current_dir(env!("CARGO_MANIFEST_DIR")).args(["rev-parse", "--verify", "--short=12", "HEAD"]).output();
+    let head = git.args(["rev-parse", "--verify", "--short=12", "HEAD"]).output();
     if let (Some(head), None) = (head.ok().filter(|head| head.status.success()), option_env!("E2D_BUILD_COMMIT")) {
         assert_eq!(commit.trim_end_matches("-dirty"), String::from_utf8_lossy(&head.stdout).trim());
     }

@@ -7,13 +7,14 @@ use e2d_backup::snapshot::{
 };
 use e2d_backup::store::{DirectoryStore, RootPolicy};
 use e2d_core::base::id::{ClusterId, Epoch, LineageId, MemberId, NodeId, Nonce, Revision};
+use e2d_testkit::repository_path;
 
 /// The default lineage of the test snapshots.
 pub(crate) const LINEAGE: LineageId = LineageId(0xabc);
 
 /// A real snapshot of etcd 3.6, at revision 14.
 pub(crate) fn etcd_snapshot() -> Vec<u8> {
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../e2d/backup/tests/data/etcd-3.6/snap.db");
+    let path = repository_path("e2d/backup/tests/data/etcd-3.6/snap.db");
     std::fs::read(path).unwrap()
 }
 

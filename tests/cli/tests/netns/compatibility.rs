@@ -6,23 +6,27 @@ mod stack;
 
 use crate::machine::{Machine, log_gate};
 use anyhow::{Context as _, Result, ensure};
-use e2d_testkit::{EtcdVersion, Parts, Process, is_serving, run_command};
+use camino::Utf8PathBuf;
+use e2d_testkit::{EtcdVersion, Parts, Process, is_serving, repository_path, run_command};
 use e2d_tests_cli::CommandOutput;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::process::Command;
 
-const FIXTURES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/netns/data");
 /// Each release's commit, and the etcd cluster ID in its fixture.
 const RELEASES: [(&str, u64); 3] =
     [("2bf9cee", 0x976d_3ce4_7114_8283), ("6294357", 0x4a4b_a96a_21bc_8ddb), ("8f091764", 0x1c73_9a3a_169c_a1ab)];
 /// The member has a loopback address, so only its own machine can prove that its disk is gone.
 const MACHINE_ID: &str = "0123456789abcdef0123456789abcdef";
 
+fn fixture(release: &str) -> Utf8PathBuf {
+    repository_path(&format!("tests/cli/tests/netns/data/release-{release}"))
+}
+
 fn unpack(test: &str, release: &str) -> Result<Machine> {
     let machine = Machine::new(&format!("{test}-{release}"), EtcdVersion::V3_6)?;
-    let node = format!("{FIXTURES}/release-{release}/node.tar.zst");
-    run_command(machine.command("tar").args(["--extract", "--zstd", "--file", &node]))?;
+    let node = fixture(release).join("node.tar.zst");
+    run_command(machine.command("tar").args(["--extract", "--zstd", "--file", node.as_str()]))?;
     Ok(machine)
 }
 
@@ -111,9 +115,7 @@ fn keeps_copying_to_a_released_replica() -> Result<()> {
 
 #[test]
 fn released_commands_and_flags_still_exist() -> Result<()> {
-    let lists = RELEASES
-        .iter()
-        .map(|(release, _)| fs_err::read_to_string(format!("{FIXTURES}/release-{release}/commands.txt")));
+    let lists = RELEASES.iter().map(|(release, _)| fs_err::read_to_string(fixture(release).join("commands.txt")));
     let lists = lists.collect::<Result<Vec<_>, _>>()?;
     let mut commands = BTreeMap::<_, BTreeSet<&str>>::new();
     for line in lists.iter().flat_map(|list| list.lines()) {

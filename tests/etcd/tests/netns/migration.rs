@@ -3,7 +3,7 @@
 use crate::log_gate;
 use anyhow::{Context as _, Result, bail, ensure};
 use camino::Utf8Path;
-use e2d_testkit::{EtcdVersion, blocks, user_keys, wait_for, write_private};
+use e2d_testkit::{EtcdVersion, blocks, repository_path, user_keys, wait_for, write_private};
 use e2d_tests_etcd::{Cluster, Setup, Store, WAIT_TIMEOUT};
 use serde_json::Value;
 
@@ -11,7 +11,7 @@ const MIGRATION_GUIDE: &str = include_str!("../../../../docs/e2d/migration.md");
 
 /// Returns the path of a Go e2d fixture: a backup, its CA key or its expected contents.
 fn go_fixture(file: &str) -> String {
-    format!("{}/../../e2d/backup/tests/data/old-encrypted/{file}", env!("CARGO_MANIFEST_DIR"))
+    repository_path("e2d/backup/tests/data/old-encrypted").join(file).into()
 }
 
 const BACKUP: &str = "etcd.snapshot.1795339755";

@@ -3,14 +3,10 @@
 mod prometheus;
 
 use anyhow::{Context as _, Result, ensure};
-use camino::Utf8PathBuf;
-
-fn repository(path: &str) -> Result<Utf8PathBuf> {
-    Ok(Utf8PathBuf::from(std::env::var("CARGO_MANIFEST_DIR")?).join("../..").join(path))
-}
+use e2d_testkit::repository_path;
 
 fn read(path: &str) -> Result<String> {
-    Ok(fs_err::read_to_string(repository(path)?)?)
+    Ok(fs_err::read_to_string(repository_path(path))?)
 }
 
 #[test]
@@ -34,15 +30,15 @@ fn every_alert_has_a_runbook_a_test_and_documentation() -> Result<()> {
 
 mod slow {
     use super::prometheus::{Prometheus, promtool};
-    use super::{read, repository};
+    use super::{read, repository_path};
     use anyhow::{Context as _, Result, ensure};
     use e2d_tests_etcd::Setup;
     use serde_json::Value;
 
     #[test]
     fn promtool_accepts_the_rules_and_the_agent_configuration() -> Result<()> {
-        promtool(&["test", "rules", repository("deploy/prometheus/e2d.rules.test.yml")?.as_str()])?;
-        promtool(&["check", "config", "--agent", repository("deploy/prometheus/agent.yml")?.as_str()])
+        promtool(&["test", "rules", repository_path("deploy/prometheus/e2d.rules.test.yml").as_str()])?;
+        promtool(&["check", "config", "--agent", repository_path("deploy/prometheus/agent.yml").as_str()])
     }
 
     #[test]
@@ -54,7 +50,7 @@ mod slow {
             cluster.set_flags(n, &["--metrics-addr", &address, "--drill-interval", "10s"]);
         }
         cluster.start_all()?;
-        let prometheus = Prometheus::start(&cluster, &repository("deploy/prometheus")?)?;
+        let prometheus = Prometheus::start(&cluster, &repository_path("deploy/prometheus"))?;
         cluster.wait_healthy("after bootstrap")?;
         prometheus.wait_for("sum(up) == 6 and sum(e2d_ready) == 3")?;
         // The latency histograms need a write after the first scrape.

@@ -1,15 +1,14 @@
 //! Renders the chart with Helm, without a cluster.
 
-use crate::DEPLOY;
 use anyhow::{Context, Result, ensure};
-use e2d_testkit::{Parts, run_command};
+use e2d_testkit::{Parts, repository_path, run_command};
 use std::process::Command;
 
 const STORE: &str = "--set=snapshotUrl=s3://bucket/prod/";
 
 fn helm(arguments: &[&str]) -> Result<String> {
     let mut helm = Command::new(Parts::locate()?.binary("helm")?);
-    run_command(helm.args(arguments).arg(format!("{DEPLOY}/helm/e2d-agent")))
+    run_command(helm.args(arguments).arg(repository_path("deploy/helm/e2d-agent")))
 }
 
 #[test]

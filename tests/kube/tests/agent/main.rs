@@ -2,5 +2,3 @@
 
 mod chart;
 mod netns;
-
-const DEPLOY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../deploy");

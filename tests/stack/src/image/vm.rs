@@ -3,14 +3,14 @@
 //! It can reboot, but not stop and start. It has no EBS volumes, and security groups do not filter what it receives.
 
 use anyhow::{Result, ensure};
-use e2d_testkit::Parts;
+use e2d_testkit::{Parts, repository_path};
 use e2d_tests_cloud::Host;
 use std::process::Command;
 
 /// In an account with stock machines, the workers of a node group with this label are virtual machines.
 pub const VM_LABEL: &str = "test-cloud/virtual-machine";
 
-const SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/src/image/vm/qemu.sh");
+const SCRIPT: &str = "tests/stack/src/image/vm/qemu.sh";
 /// Fixed files, by path.
 const FILES: [(&str, &str); 3] = [
     ("etc/systemd/journald.conf", "[Journal]\nForwardToConsole=yes\nTTYPath=/dev/hvc0\n"),
@@ -32,6 +32,6 @@ pub(super) fn boot(host: &Host) -> Result<Command> {
     FILES.iter().try_for_each(|(path, text)| super::write(host, path, text))?;
 
     let mut command = host.command("bash");
-    command.arg(SCRIPT).arg(root).arg(host.disk.with_extension("journal.txt"));
+    command.arg(repository_path(SCRIPT)).arg(root).arg(host.disk.with_extension("journal.txt"));
     Ok(command)
 }

@@ -1,8 +1,8 @@
 //! The starter file and the documented examples.
 
 use crate::project::{ENVIRONMENT, FACTS, ids, properties, run};
+use e2d_testkit::repository_path;
 use serde_json::{Value, json};
-use std::path::Path;
 
 #[test]
 fn the_starter_file_is_valid_and_never_overwritten() {
@@ -77,7 +77,7 @@ fn a_bad_range_is_refused_and_nothing_is_written() {
 
 #[test]
 fn both_example_clusters_render_and_share_one_backups_stack() {
-    let reference = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/reference");
+    let reference = repository_path("docs/reference").into_std_path_buf();
     let [first, second] = [ENVIRONMENT, "tools"].map(|name| {
         let command = format!("template --facts facts.json --cluster {name}");
         let template: Value = serde_json::from_str(&run(&reference, &command, 0)).unwrap();

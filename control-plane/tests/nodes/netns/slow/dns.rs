@@ -27,7 +27,7 @@ fn check(scratch: &Scratch) -> Result<()> {
     let start = |number: u8, token: &str| {
         cluster.write_kubeconfig(token, token)?;
         let arguments = format!("dns --listen 10.0.0.{number}:7983 --domain a.thunder --kubeconfig {token}");
-        scratch.spawn(token, &mut cluster.command(CONTROL_PLANE, &arguments))
+        scratch.spawn(token, &mut cluster.command(CONTROL_PLANE.as_str(), &arguments))
     };
     let (mut first, mut second) = (start(1, "expired")?, start(2, "dns")?);
     let _coredns = start_coredns(&cluster, scratch)?;
@@ -73,7 +73,7 @@ fn start_coredns(cluster: &Cluster<'_>, scratch: &Scratch) -> Result<Process> {
     write("clusters.yaml", CLUSTER_FILE)?;
     write("facts.json", r#"{"controller_addresses": ["10.0.0.1", "10.0.0.2"]}"#)?;
     let objects: Vec<Value> =
-        serde_saphyr::from_multiple(&cluster.run(CONTROL_PLANE, "addons render --facts facts.json")?)?;
+        serde_saphyr::from_multiple(&cluster.run(CONTROL_PLANE.as_str(), "addons render --facts facts.json")?)?;
     let corefile = objects.iter().find_map(|object| object["data"]["Corefile"].as_str()).context("no Corefile")?;
     write("Corefile", &(corefile.replace(":53 ", ":1053 ").replace("pods insecure", "kubeconfig admin") + UPSTREAM))?;
     scratch.spawn("coredns", &mut cluster.command(Parts::locate()?.binary("coredns")?, ""))

@@ -17,7 +17,7 @@ struct Shell {
 impl Shell {
     fn new(home: &Utf8Path) -> Result<Self> {
         let (parts, e2d) = (Parts::locate()?, Parts::e2d()?);
-        let built = [Utf8Path::new(CONTROL_PLANE), &e2d].map(|binary| binary.with_file_name(""));
+        let built = [Utf8Path::new(CONTROL_PLANE.as_str()), &e2d].map(|binary| binary.with_file_name(""));
         let directories = built.into_iter().chain([parts.kubernetes()?, parts.etcd(EtcdVersion::DEFAULT)?]);
         let path = directories.map(Utf8PathBuf::into_string).chain(std::env::var("PATH")).collect::<Vec<_>>().join(":");
         Ok(Self { network: Network::new(1)?, home: home.into(), path })

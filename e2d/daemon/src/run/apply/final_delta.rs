@@ -236,7 +236,7 @@ mod tests {
             keys: Keys::new(vec![Arc::new(FileKey::new(&[7; 32]))]),
             stream: Stream { epoch: Epoch(1), cluster: ClusterId(1) },
             from: Revision(from),
-            database: concat!(env!("CARGO_MANIFEST_DIR"), "/../backup/tests/data/etcd-3.6/snap.db").into(),
+            database: "../backup/tests/data/etcd-3.6/snap.db".into(),
             delta_bytes: 1,
         }
     }
@@ -266,7 +266,7 @@ mod tests {
     /// S15: the fixture was compacted at revision 8, so revisions up to 8 are incomplete.
     #[test]
     fn compacted_revisions_are_not_uploaded() {
-        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../backup/tests/data/etcd-3.6/snap.db");
+        let path = "../backup/tests/data/etcd-3.6/snap.db";
         let read_delta = |follows| read_delta(File::open(path).unwrap(), Revision(follows), usize::MAX);
         for follows in 1..8 {
             let refused = read_delta(follows);

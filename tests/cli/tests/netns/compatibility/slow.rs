@@ -3,7 +3,7 @@
 //! These tests need an x86-64 host and a release build for both architectures, so only `cargo xtask platforms` runs
 //! them.
 
-use super::{RELEASES, serve_expected_keys, start_with_expected_keys, unpack};
+use super::{RELEASES, fixture, serve_expected_keys, start_with_expected_keys, unpack};
 use crate::machine::{Machine, log_gate};
 use anyhow::{Context as _, Result, ensure};
 use camino::Utf8PathBuf;
@@ -121,7 +121,7 @@ fn both_architectures_run_on_the_oldest_glibc() -> Result<()> {
         fs_err::remove_dir_all(&machine.data)?;
         serve_expected_keys(&machine, &[])?;
 
-        let clusters = format!("{}/release-8f091764/clusters.yaml", super::FIXTURES);
+        let clusters = fixture("8f091764").join("clusters.yaml");
         fs_err::copy(clusters, machine.dir().join("clusters.yaml"))?;
         let mut render = machine.command(platform.scripts.join("control-plane"));
         let template = run_command(render.args(["template", "--placeholders"]))?;

@@ -1,6 +1,6 @@
 //! The cluster files and facts of each release still work, and updating its stacks replaces nothing that holds state.
 
-use super::FIXTURES;
+use super::fixture;
 use anyhow::{Context as _, Result, ensure};
 use e2d_testkit::{Parts, capture};
 use serde_json::{Value, json};
@@ -41,7 +41,7 @@ const TEMPLATES: [(&str, &str, &str); 5] = [
 /// Runs `control-plane` in the fixture's directory, and requires success without warnings.
 fn control_plane(release: &str, arguments: &str) -> Result<String> {
     let mut command = Command::new(Parts::e2d()?.with_file_name("control-plane"));
-    command.env_clear().current_dir(format!("{FIXTURES}/release-{release}"));
+    command.env_clear().current_dir(fixture(release));
     let [stdout, stderr] = capture(command.args(arguments.split(' ')))?;
     ensure!(!stderr.contains("SuspiciousValue"), "{arguments}: {stderr}");
     Ok(stdout)
@@ -77,7 +77,7 @@ fn a_released_cluster_file_and_facts_are_accepted() -> Result<()> {
 fn updating_a_released_stack_replaces_no_interface_group_role_or_record() -> Result<()> {
     let mut covered = BTreeSet::new();
     for (release, file, arguments) in TEMPLATES {
-        let old: Value = serde_json::from_slice(&fs_err::read(format!("{FIXTURES}/release-{release}/{file}"))?)?;
+        let old: Value = serde_json::from_slice(&fs_err::read(fixture(release).join(file))?)?;
         let new: Value = serde_json::from_str(&control_plane(release, arguments)?)?;
 
         let replaced = replacements(&old, &new);

@@ -1,9 +1,8 @@
 //! A kubeadm control plane on test machines, with the packaged image of e2d and an S3 server.
 
-use crate::DEPLOY;
 use anyhow::{Context, Result};
 use camino::Utf8PathBuf;
-use e2d_testkit::{EtcdVersion, LogGate, Network, Parts, S3Server, Scratch, run_command};
+use e2d_testkit::{EtcdVersion, LogGate, Network, Parts, S3Server, Scratch, repository_path, run_command};
 use e2d_tests_kube::Machine;
 use std::process::Command;
 use std::sync::Arc;
@@ -24,7 +23,7 @@ impl Cluster {
         for number in 1..=size {
             let node = Machine::start_node("kubeadm", &network, number, &binaries()?)?;
             fs_err::copy(image()?, node.file("/root/e2d.oci.tar"))?;
-            run_command(Command::new("cp").args(["--recursive", DEPLOY]).arg(node.file("/root")))?;
+            run_command(Command::new("cp").arg("--recursive").arg(repository_path("deploy")).arg(node.file("/root")))?;
             node.write("/root/image.sh", include_str!("../../netns/workloads/image.sh"))?;
             node.write("/root/kubeadm.sh", include_str!("kubeadm.sh"))?;
 

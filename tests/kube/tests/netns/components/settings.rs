@@ -2,14 +2,13 @@
 
 use anyhow::{Context, Result, ensure};
 use camino::Utf8Path;
-use e2d_testkit::{LogGate, Process, run_command, wait_for};
+use e2d_testkit::{LogGate, Process, repository_path, run_command, wait_for};
 use e2d_tests_kube::Laptop;
 use serde_json::{Value, json};
 use std::process::Command;
 use std::time::Duration;
 
 const TIMEOUT: Duration = Duration::from_mins(1);
-const ISSUER_SCRIPT: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/netns/components/issuer.sh");
 
 /// Returns a script that starts a local control plane whose cluster has these fields.
 fn up(mut cluster: Value, dir: &Utf8Path) -> Result<String> {
@@ -23,7 +22,8 @@ fn up(mut cluster: Value, dir: &Utf8Path) -> Result<String> {
 fn custom_settings_and_pod_security_take_effect() -> Result<()> {
     let (laptop, guard) = (Laptop::new("settings")?, tempfile::tempdir()?);
     let dir = <&Utf8Path>::try_from(guard.path())?;
-    run_command(Command::new("sh").arg(ISSUER_SCRIPT).current_dir(dir))?;
+    let script = repository_path("tests/kube/tests/netns/components/issuer.sh");
+    run_command(Command::new("sh").arg(script).current_dir(dir))?;
     let disk = laptop.state_dir().disk(1);
     let scheduler = json!({
         "apiVersion": "kubescheduler.config.k8s.io/v1",

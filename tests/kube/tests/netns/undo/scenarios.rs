@@ -5,16 +5,17 @@
 
 use super::Shop;
 use anyhow::{Context as _, Result, ensure};
-use e2d_testkit::Parts;
+use e2d_testkit::{Parts, repository_path};
 use e2d_tests_kube::print_measurement;
 use std::time::Instant;
 
-const DIRECTORY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/netns/undo/scenarios");
+const DIRECTORY: &str = "tests/kube/tests/netns/undo/scenarios";
 
 impl Shop {
     /// Runs all scenarios of a file, even if some fail. `variables` has shell assignments.
     fn run_scenarios(&self, file: &str, variables: &str) -> Result<()> {
-        let script = fs_err::read_to_string(format!("{DIRECTORY}/{file}.sh"))?;
+        let directory = repository_path(DIRECTORY);
+        let script = fs_err::read_to_string(format!("{directory}/{file}.sh"))?;
         let wanted = std::env::var("E2D_TEST_SCENARIO").unwrap_or_default();
         let names = script.lines().filter_map(|line| line.strip_prefix("test_")?.strip_suffix("() {"));
 
@@ -26,7 +27,7 @@ impl Shop {
             let started = Instant::now();
             let outcome = self.sh(&format!(
                 "{variables}
-                source '{DIRECTORY}/common.sh'; source '{DIRECTORY}/{file}.sh'
+                source '{directory}/common.sh'; source '{directory}/{file}.sh'
                 begin {file}-{index} '{directory}'; test_{name}"
             ));
             print_measurement(name, &started.elapsed());
@@ -42,7 +43,8 @@ impl Shop {
 
     /// Returns a time that separates the changes so far from all later ones. Writes to `kube-public`.
     pub(super) fn mark(&self) -> Result<String> {
-        let time = self.sh(&format!("source '{DIRECTORY}/common.sh'; mark"))?;
+        let directory = repository_path(DIRECTORY);
+        let time = self.sh(&format!("source '{directory}/common.sh'; mark"))?;
         Ok(time.trim().to_owned())
     }
 }

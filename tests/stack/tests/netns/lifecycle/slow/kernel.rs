@@ -6,7 +6,7 @@ mod servers;
 
 use super::Steps;
 use anyhow::{Result, ensure};
-use e2d_testkit::{wait_for, wait_for_text};
+use e2d_testkit::{repository_path, wait_for, wait_for_text};
 use e2d_tests_stack::{Account, VM_LABEL};
 use serde_json::{Value, json};
 use servers::WEB;
@@ -50,7 +50,7 @@ fn a_virtual_machine_enforces_limits_and_policies_and_survives_a_reboot() -> Res
 }
 
 fn read_data(name: &str) -> Result<String> {
-    Ok(fs_err::read_to_string(format!("{}/tests/netns/lifecycle/slow/kernel/{name}", env!("CARGO_MANIFEST_DIR")))?)
+    Ok(fs_err::read_to_string(repository_path("tests/stack/tests/netns/lifecycle/slow/kernel").join(name))?)
 }
 
 /// One controller in a container, and one worker in a virtual machine.

@@ -2,19 +2,19 @@
 
 use crate::provision::account::{finish, ids, list, statuses};
 use anyhow::{Result, ensure};
-use e2d_testkit::wait_until;
+use e2d_testkit::{repository_path, wait_until};
 use e2d_tests_cloud::TIMEOUT;
 use e2d_tests_stack::{Account, Machines};
 use serde_json::json;
 use std::collections::BTreeSet;
 
-const FIXTURE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../cli/tests/netns/data/release-6294357");
+const FIXTURE: &str = "tests/cli/tests/netns/data/release-6294357";
 const UP: &[&str] = &["up", "--yes", "--no-wait", "--cluster", "tools"];
 
 #[test]
 fn updating_a_released_cluster_replaces_nothing() -> Result<()> {
     let account = Account::start("provision-released", Machines::Idle)?;
-    let file = fs_err::read_to_string(format!("{FIXTURE}/clusters.yaml"))?;
+    let file = fs_err::read_to_string(repository_path(FIXTURE).join("clusters.yaml"))?;
     fs_err::write(account.path().join("clusters.yaml"), format!("{file}subnet_ids: {}\n", json!(account.subnets)))?;
     // The fixture has only the cluster's stack, so the bucket, the key and the secrets come from this version.
     account.succeed(&[UP, &["--no-start"]].concat())?;
@@ -49,7 +49,7 @@ fn identities(account: &Account) -> Result<BTreeSet<String>> {
 
 /// Replaces the cluster's stack with the released one, in this account's network, and starts its controllers.
 fn deploy_released_stack(account: &Account) -> Result<()> {
-    let mut template = fs_err::read_to_string(format!("{FIXTURE}/template.json"))?
+    let mut template = fs_err::read_to_string(repository_path(FIXTURE).join("template.json"))?
         .replace("vpc-0a1b2c3d4e5f60001", &account.vpc)
         .replace("ami-0a1b2c3d4e5f60001", &account.ami);
     for (number, subnet) in (11..).zip(&account.subnets) {

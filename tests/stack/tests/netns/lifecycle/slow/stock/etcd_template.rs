@@ -4,13 +4,13 @@ use super::super::Steps;
 use super::check_first_boot;
 use anyhow::{Context as _, Result, ensure};
 use camino::Utf8PathBuf;
-use e2d_testkit::{Parts, run_command, wait_for, wait_for_text};
+use e2d_testkit::{Parts, repository_path, run_command, wait_for, wait_for_text};
 use e2d_tests_cloud::{Cloud, Instance, InstanceState, Lifecycle, TIMEOUT};
 use e2d_tests_stack::{Account, sha256};
 use serde_json::{Value, json};
 use std::process::Command;
 
-const TEMPLATE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../deploy/aws/etcd.yaml");
+const TEMPLATE: &str = "deploy/aws/etcd.yaml";
 const STACK: &str = "etcd";
 /// Converts a template to JSON with cfn-lint's reader, which knows the short form of functions.
 const TO_JSON: &str =
@@ -76,8 +76,9 @@ fn deploy(account: &Account) -> Result<()> {
         "AWS::Partition": "aws", "AWS::Region": "us-east-1", "AWS::AccountId": "123456789012", "AWS::StackName": STACK,
     });
     let python = Parts::locate()?.binary("moto_server")?.with_file_name("python");
-    let template: Value =
-        serde_json::from_str(&run_command(Command::new(python).args(["-I", "-c", TO_JSON, TEMPLATE]))?)?;
+    let template: Value = serde_json::from_str(&run_command(
+        Command::new(python).args(["-I", "-c", TO_JSON]).arg(repository_path(TEMPLATE)),
+    )?)?;
     let body = json!({"Resources": expand(&template["Resources"], &parameters)}).to_string();
     let names = [("StackName", STACK), ("ChangeSetName", "create")];
     let options = [("ChangeSetType", "CREATE"), ("TemplateBody", &body), ("Capabilities.member.1", "CAPABILITY_IAM")];

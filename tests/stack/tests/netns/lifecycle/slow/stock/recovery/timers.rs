@@ -1,7 +1,7 @@
 //! Runs the commands of the units in `deploy/schedule`, and judges their requests by the policy beside them.
 
 use anyhow::{Context as _, Result, ensure};
-use camino::Utf8Path;
+use e2d_testkit::repository_path;
 use e2d_tests_cloud::{Call, Resource};
 use e2d_tests_stack::iam::{Request, simulate};
 use e2d_tests_stack::{Account, CLUSTER};
@@ -104,5 +104,5 @@ fn policy(account: &Account, cluster: &str) -> Result<Value> {
 }
 
 fn read(name: &str) -> Result<String> {
-    Ok(fs_err::read_to_string(Utf8Path::new(env!("CARGO_MANIFEST_DIR")).join("../../deploy/schedule").join(name))?)
+    Ok(fs_err::read_to_string(repository_path("deploy/schedule").join(name))?)
 }

@@ -1,0 +1,45 @@
+//! Locates the repository's files and binaries at run time.
+//!
+//! A suite runs from a frozen copy of both. A path that is fixed at compile time would lead back to the working tree.
+
+use camino::{Utf8Path, Utf8PathBuf};
+
+/// The variable for the root of the frozen sources.
+const SOURCE: &str = "E2D_TEST_SOURCE";
+
+/// Returns the absolute path of a file or directory of the repository, such as `deploy/systemd`.
+#[must_use]
+pub fn repository_path(path: &str) -> Utf8PathBuf {
+    let working_tree = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
+    let root = std::env::var(SOURCE).unwrap_or_else(|_| working_tree.into());
+    Utf8Path::new(&root).join(path)
+}
+
+/// Returns the path of a binary that was built together with the running test, whatever `E2D_TEST_BIN` says.
+///
+/// # Panics
+///
+/// If the caller is not a test executable in a Cargo target directory.
+#[must_use]
+#[expect(clippy::expect_used, reason = "only tests call this")]
+pub fn built_binary(name: &str) -> Utf8PathBuf {
+    let test = std::env::current_exe().ok().and_then(|path| Utf8PathBuf::try_from(path).ok());
+    test.and_then(|test| beside_test(&test, name)).expect("the test is not in a Cargo target directory")
+}
+
+/// Maps a test executable such as `target/debug/deps/netns-1f` to `target/debug/NAME`.
+pub(crate) fn beside_test(test: &Utf8Path, name: &str) -> Option<Utf8PathBuf> {
+    let deps = test.parent().filter(|dir| dir.file_name() == Some("deps"))?;
+    Some(deps.parent()?.join(name))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_binary_is_found_in_the_target_directory() {
+        assert_eq!(beside_test("/t/debug/deps/netns-1f".into(), "e2d"), Some("/t/debug/e2d".into()));
+        assert_eq!(beside_test("/t/debug/netns".into(), "e2d"), None);
+    }
+}
