@@ -3,8 +3,6 @@
 //! `inventory` decides which backups answer a question, `state` reads the keys at a revision, and `log` reads the changes
 //! after one. Revisions increase across restores (S9), so a revision identifies a point in any epoch. That
 //! does not hold for the backups of `e2d agent`, so a history covers only one of their epochs.
-//!
-//! This crate is internal to the `e2d` binary. Its items can change in any release.
 
 #![allow(clippy::must_use_candidate, reason = "not a public API")]
 #![allow(clippy::should_implement_trait, reason = "the cursors' `next` can fail")]

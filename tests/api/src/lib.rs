@@ -4,3 +4,4 @@
 
 pub mod release_6294357;
 pub mod release_8f091764;
+pub mod release_ef5e2d80;

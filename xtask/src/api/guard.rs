@@ -242,7 +242,8 @@ fn implemented_trait(syntax: Syntax<'_>, item: Item<'_>, block: &Value) -> Optio
 
 /// Implements a trait with exactly these members.
 fn implementation(syntax: Syntax<'_>, item: Item<'_>, path: &str, members: &[Item<'_>]) -> Result<String> {
-    let mut types = Vec::new();
+    // With a type parameter, the compiler accepts any supertrait as a bound on `Self`.
+    let mut types = vec!["Any".to_owned()];
     let mut predicates = vec![format!("Self: {}", syntax.bounds(&item.inner()["bounds"]))];
     let mut body = Vec::new();
 
@@ -261,7 +262,7 @@ fn implementation(syntax: Syntax<'_>, item: Item<'_>, path: &str, members: &[Ite
     let types = types.join(", ");
     let parameters = enclose("<", &types, ">");
     let code = format!(
-        "#[derive(Debug)] struct Caller{parameters}({types}); impl{parameters} {path} for Caller{parameters} where {} {}",
+        "struct Caller{parameters}({types}); impl{parameters} {path} for Caller{parameters} where {} {}",
         predicates.join(", "),
         braces(&body)
     );

@@ -21,9 +21,11 @@ const PRELUDE: [&str; 11] = [
 ];
 
 /// Where foreign items are defined, and the module that exports them to `tests/api`. The first match applies.
-const FOREIGN: [(&str, &str); 17] = [
+const FOREIGN: [(&str, &str); 19] = [
     ("bytes::", "bytes"),
     ("camino::", "camino"),
+    ("clap_builder::builder::arg::", "clap"),
+    ("clap_builder::builder::command::", "clap"),
     ("core::sync::atomic::", "std::sync::atomic"),
     ("futures_core::stream::", "tonic::codegen::tokio_stream"),
     ("http::", "tonic::codegen::http"),

@@ -11,6 +11,7 @@ const RELEASED: &str = "
     pub enum Exhaustive { Unit, Named { field: u8 } }
     #[non_exhaustive] pub enum Growing { First }
     pub trait Port { fn required(&self); fn provided(&self) {} }
+    pub trait Extension: Into<String> {}
     impl Closed { pub async fn method<T: Send>(&self, _: T, _: u32) {} }
     mod unexported { pub struct Args { pub flag: bool } }
     pub enum Verb { Run(Box<unexported::Args>) }
@@ -19,7 +20,7 @@ const RELEASED: &str = "
 ";
 
 /// Each break as a replacement in the source, with the compiler's error code.
-const BREAKS: [(&str, &str, &str); 12] = [
+const BREAKS: [(&str, &str, &str); 13] = [
     ("r#type: u8", "r#type: u8, pub added: u8", "E0027"),
     ("pub u16", "pub u16, pub u16", "E0023"),
     ("Unit,", "Unit, Added,", "E0004"),
@@ -30,6 +31,7 @@ const BREAKS: [(&str, &str, &str); 12] = [
     ("#[derive(Clone)]", "", "E0277"),
     ("fn provided(&self) {}", "fn provided(&self);", "E0046"),
     ("fn provided(&self) {}", "", "E0407"),
+    ("Into<String>", "Into<String> + Send", "E0277"),
     ("pub flag", "flag", "E0616"),
     ("as Old", "as Other", "E0432"),
 ];
