@@ -1,6 +1,7 @@
 //! Compatibility with the data and the command line of each release, and with its deployed stacks. Each fixture's README
 //! describes its contents.
 
+mod agent;
 mod slow;
 mod stack;
 
@@ -14,8 +15,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::process::Command;
 
 /// Each release's commit, and the etcd cluster ID in its fixture.
-const RELEASES: [(&str, u64); 3] =
-    [("2bf9cee", 0x976d_3ce4_7114_8283), ("6294357", 0x4a4b_a96a_21bc_8ddb), ("8f091764", 0x1c73_9a3a_169c_a1ab)];
+const RELEASES: [(&str, u64); 4] = [
+    ("2bf9cee", 0x976d_3ce4_7114_8283),
+    ("6294357", 0x4a4b_a96a_21bc_8ddb),
+    ("8f091764", 0x1c73_9a3a_169c_a1ab),
+    ("ef5e2d80", 0x5d61_1113_827b_5e11),
+];
+/// The releases whose fixture has a replica.
+const RELEASES_WITH_A_REPLICA: [&str; 2] = ["8f091764", "ef5e2d80"];
 /// The member has a loopback address, so only its own machine can prove that its disk is gone.
 const MACHINE_ID: &str = "0123456789abcdef0123456789abcdef";
 
@@ -43,11 +50,14 @@ fn serve_expected_keys(machine: &Machine, flags: &[&str]) -> Result<u64> {
 fn start_with_expected_keys(machine: &Machine, flags: &[&str]) -> Result<(Process, u64)> {
     let directory = machine.dir();
     // An overlay in the node's own mount namespace, because a container may have no /etc/machine-id to mount over.
-    let setup =
+    let machine_id =
         format!("mkdir -p etc; echo {MACHINE_ID} > etc/machine-id; mount -t overlay -o lowerdir=etc:/etc overlay /etc");
-    let store = format!("--snapshot-url=file://{directory}/store/");
+    // A replica accepts only the primary store whose URL it has recorded.
+    let setup = format!("{machine_id}; mount -t tmpfs tmpfs /srv; mkdir /srv/store; mount --bind store /srv/store");
+
+    let store = "--snapshot-url=file:///srv/store/";
     let passphrase = format!("--snapshot-passphrase-file={directory}/passphrase");
-    let node = machine.run_with_mounts("node", &setup, &[&[store.as_str(), &passphrase], flags].concat())?;
+    let node = machine.run_with_mounts("node", &setup, &[&[store, &passphrase], flags].concat())?;
     machine.wait_status("the node to serve", is_serving)?;
 
     let expected: Value = serde_json::from_slice(&fs_err::read(directory.join("expected.json"))?)?;
@@ -87,30 +97,37 @@ fn restores_from_a_released_backup_store() -> Result<()> {
 
 #[test]
 fn restores_from_a_released_replica() -> Result<()> {
-    let machine = unpack("replica", "8f091764")?;
-    let directory = machine.dir();
-    fs_err::remove_dir_all(&machine.data)?;
-    fs_err::remove_dir_all(directory.join("store"))?;
-    fs_err::create_dir(directory.join("store"))?;
+    for release in RELEASES_WITH_A_REPLICA {
+        let machine = unpack("replica", release)?;
+        let directory = machine.dir();
+        fs_err::remove_dir_all(&machine.data)?;
+        fs_err::remove_dir_all(directory.join("store"))?;
+        fs_err::create_dir(directory.join("store"))?;
 
-    let source = format!("--restore-from=file://{directory}/replica/");
-    let passphrase = format!("--restore-from-passphrase-file={directory}/replica-passphrase");
-    serve_expected_keys(&machine, &[&source, &passphrase])?;
-    machine.passed(&log_gate())
+        let source = format!("--restore-from=file://{directory}/replica/");
+        let passphrase = format!("--restore-from-passphrase-file={directory}/replica-passphrase");
+        serve_expected_keys(&machine, &[&source, &passphrase])?;
+        machine.passed(&log_gate())?;
+    }
+    Ok(())
 }
 
 #[test]
 fn keeps_copying_to_a_released_replica() -> Result<()> {
-    let machine = unpack("copy", "8f091764")?;
-    let replica = format!("file://{}/replica/", machine.dir());
-    let passphrase = machine.dir().join("replica-passphrase");
+    for release in RELEASES_WITH_A_REPLICA {
+        let machine = unpack("copy", release)?;
+        let replica = format!("file://{}/replica/", machine.dir());
+        let passphrase = machine.dir().join("replica-passphrase");
 
-    let flags = ["--snapshot-replica-url", &replica, "--snapshot-replica-passphrase-file", passphrase.as_str()];
-    serve_expected_keys(&machine, &flags)?;
+        let flags = ["--snapshot-replica-url", &replica, "--snapshot-replica-passphrase-file", passphrase.as_str()];
+        serve_expected_keys(&machine, &flags)?;
 
-    let read = ["keys", "get", "after", "--snapshot-url", &replica, "--snapshot-passphrase-file", passphrase.as_str()];
-    ensure!(machine.cli_ok(&read)?.contains("upgrade"), "the replica lacks the new write");
-    machine.passed(&log_gate())
+        let read =
+            ["keys", "get", "after", "--snapshot-url", &replica, "--snapshot-passphrase-file", passphrase.as_str()];
+        ensure!(machine.cli_ok(&read)?.contains("upgrade"), "the replica of {release} lacks the new write");
+        machine.passed(&log_gate())?;
+    }
+    Ok(())
 }
 
 #[test]
