@@ -6,11 +6,12 @@ disk=$1 own=$2
 shift 2
 mkdir -p "$own/upper" "$own/work" "$own/root"
 mount -t overlay overlay -o "lowerdir=$disk,upperdir=$own/upper,workdir=$own/work" "$own/root"
-# Mask the sysctls that have no namespace, and so would change the host.
+# init.sh makes the sysctls that have no namespace read-only, so leave out the files that set them.
 mkdir -p "$own/root/etc/sysctl.d"
 for file in 50-containers.conf 50-kubelet.conf; do
     ln -sf /dev/null "$own/root/etc/sysctl.d/$file"
 done
+install "$(dirname "$0")/init.sh" "$own/root/usr/lib/test-machine-init"
 # cgroup v1 has a hierarchy for each controller, and v2 a single one.
 hierarchies='/sys/fs/cgroup/*/'
 [ ! -e /sys/fs/cgroup/cgroup.controllers ] || hierarchies=/sys/fs/cgroup/
@@ -23,7 +24,7 @@ for all in $hierarchies; do
     done
     echo 0 >"$group/cgroup.procs"
 done
-# /sys and /proc/sys may be written to, and keys be made, as on any machine.
+# /sys and the network's sysctls may be written to, and keys be made, as on any machine.
 export SYSTEMD_NSPAWN_API_VFS_WRITABLE=1
 # On their own file system, the kubelet's eviction thresholds do not depend on the host's free disk space.
 if [ -e "$own/var.img" ]; then
@@ -34,5 +35,6 @@ if [ -e "$own/var.img" ]; then
 else
     set -- --tmpfs=/var/lib/containerd --tmpfs=/var/lib/kubelet "$@"
 fi
-exec systemd-nspawn --directory="$own/root" --boot --register=no --keep-unit --console=pipe --capability=all \
-    --system-call-filter='@keyring bpf' --bind=/dev/kmsg "$@"
+# SIGRTMIN+3 halts systemd. A caller's own --kill-signal comes later, and wins.
+exec systemd-nspawn --directory="$own/root" --kill-signal=SIGRTMIN+3 --register=no --keep-unit --console=pipe \
+    --capability=all --system-call-filter='@keyring bpf' --bind=/dev/kmsg "$@" /usr/lib/test-machine-init

@@ -8,13 +8,6 @@ version=$(kubeadm version --output short)
 token=abcdef.0123456789abcdef
 certificate_key=$(printf %064d 1)
 
-# The kubelet insists on these sysctls, which have no namespace. Show it files instead of the host's values.
-for setting in vm/overcommit_memory=1 vm/panic_on_oom=0 kernel/panic=10 kernel/panic_on_oops=1 \
-    kernel/keys/root_maxkeys=1000000 kernel/keys/root_maxbytes=25000000; do
-    file=$(mktemp)
-    echo "${setting#*=}" >"$file"
-    mount --bind "$file" "/proc/sys/${setting%=*}"
-done
 echo 1 >/proc/sys/net/ipv4/ip_forward
 echo "10.77.0.$number n$number" >>/etc/hosts
 
