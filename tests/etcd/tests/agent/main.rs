@@ -8,4 +8,5 @@ mod driver;
 mod late_upload;
 mod oracle;
 mod seeded;
+mod smoke;
 mod store;

@@ -4,6 +4,7 @@ mod any_cluster;
 mod collector;
 mod remedies;
 mod scenarios;
+mod smoke;
 mod twins;
 mod volumes;
 
@@ -92,7 +93,7 @@ fn suggested<'a>(output: &'a str, prefix: &str) -> Result<&'a str> {
     quoted.find(|command| command.starts_with(prefix)).with_context(|| format!("no `{prefix}` in {output}"))
 }
 
-/// The default tier's undo, on another test's control plane. The API server must be able to read what was written.
+/// Undoes a deletion on another test's control plane. The API server must be able to read what was written.
 pub(crate) fn a_secret_comes_back(laptop: &Laptop, name: &str) -> Result<()> {
     let read = || laptop.kubectl(&["get", "secret", name, "--output=jsonpath={.metadata.uid} {.data}"]);
     let before = read()?;

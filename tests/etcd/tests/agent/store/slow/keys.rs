@@ -1,35 +1,8 @@
 //! Agents and readers that lack the backups' master key.
 
-use super::{assert_refused, back_up, checksums, log_gate, words};
+use super::{assert_refused, back_up, log_gate, words};
 use anyhow::{Result, ensure};
-use e2d_tests_etcd::{Setup, WAIT_TIMEOUT, key_file};
-
-#[test]
-fn an_agent_without_the_master_key_writes_nothing() -> Result<()> {
-    for flag in ["--snapshot-key-file", "--snapshot-passphrase-file"] {
-        let mut cluster = Setup::new("agent_keyless", 1).plain()?;
-        let dir = cluster.base.dir().to_owned();
-        let right = key_file(&dir.join("right"), 1)?;
-        let other = key_file(&dir.join("other"), 2)?;
-        back_up(&mut cluster, &[flag, &right], "secret")?;
-        let before = checksums(&dir.join("store"))?;
-
-        for flags in [vec![], vec![flag, other.as_str()]] {
-            cluster.start_agent(2, &flags)?;
-            let exit = cluster.agent(2)?.wait(WAIT_TIMEOUT)?;
-            cluster.kill_agent(2);
-
-            let log = cluster.agent_log(2)?;
-            ensure!(exit.code() == Some(78) && log.contains("with master key"), "{exit}: {log}");
-            fs_err::remove_file(dir.join("agent2.log"))?;
-        }
-        ensure!(checksums(&dir.join("store"))? == before);
-
-        back_up(&mut cluster, &[flag, &format!("{other},{right}")], "rotated")?;
-        cluster.finish(&log_gate())?;
-    }
-    Ok(())
-}
+use e2d_tests_etcd::{Setup, key_file};
 
 #[test]
 fn a_point_that_may_be_in_an_unreadable_epoch_is_refused() -> Result<()> {
