@@ -123,7 +123,7 @@ pub(super) const BENCHMARKS: &[Benchmark] = &[
     tests(
         "dead-worker",
         "a StatefulSet's outage when its worker dies",
-        "an_application_recovers_without_a_manual_step",
+        "an_application_recovers_from_the_loss_of_a_worker",
     ),
     tests(
         "upgrade",

@@ -19,33 +19,57 @@ const READY: &str = r#".status.conditions[?(@.type=="Ready")].status"#;
 const PARTITION: Duration = Duration::from_secs(70);
 
 #[test]
-fn an_application_recovers_without_a_manual_step() -> Result<()> {
-    let account = Account::start_with_two_workers("recovery")?;
+fn an_application_recovers_from_a_pause() -> Result<()> {
+    with_application("recovery-pause", |steps| {
+        let mut timer_calls = BTreeSet::new();
+        steps.run("pause and resume", |account| pause_and_resume(account, &mut timer_calls))?;
+        steps.run("the timers' policy", |account| timers::check_policy(account, timer_calls))?;
+        steps.run("the machines' roles", check_roles)
+    })
+}
+
+#[test]
+fn an_application_recovers_from_the_loss_of_a_worker() -> Result<()> {
+    with_application("recovery-worker", |steps| {
+        steps.run("cut-off worker", a_cut_off_worker_keeps_its_volume)?;
+        steps.run("dead worker", dead_worker)?;
+        steps.run("the machines' roles", check_roles)?;
+        steps.run("restore after the volume moved", restore_moves_the_volume_back)
+    })
+}
+
+#[test]
+fn an_application_recovers_from_down_and_from_a_restore() -> Result<()> {
+    with_application("recovery-restore", |steps| {
+        // The restore must keep these writes, and discard the later ones.
+        steps.run("write", |account| account.under_load(|| Ok(())).map(drop))?;
+        let snapshot = take_snapshot(steps.account)?;
+        let restore = ["restore", snapshot.as_str(), "--yes"];
+
+        steps.run("down and up", down_and_up)?;
+        steps.run("restore without permission", |account| restore_prints_the_denied_reboots(account, &restore))?;
+        steps.run("restore", |account| a_rerun_finishes_the_restore(account, &restore))
+    })
+}
+
+/// Creates a cluster, installs the application, and runs a scenario on it.
+fn with_application(test: &str, scenario: impl FnOnce(&mut Steps<'_>) -> Result<()>) -> Result<()> {
+    let account = Account::start_with_two_workers(test)?;
     println!("the account is in {}", account.path());
     let mut steps = Steps { account: &account, failed: Vec::new() };
     steps.run("up", |account| account.succeed(UP).map(drop))?;
     steps.run("install", shop::install)?;
 
-    let mut timer_calls = BTreeSet::new();
-    steps.run("pause and resume", |account| pause_and_resume(account, &mut timer_calls))?;
-    steps.run("the timers' policy", |account| timers::check_policy(account, timer_calls))?;
-    steps.run("cut-off worker", a_cut_off_worker_keeps_its_volume)?;
-    steps.run("dead worker", dead_worker)?;
-    steps.run("the machines' roles", |account| {
-        let denied = iam::denied_calls(&account.cloud.resources(), &account.cloud.calls())?;
-        ensure!(denied.is_empty(), "the roles do not allow {denied:#?}");
-        Ok(())
-    })?;
-
-    let snapshot = take_snapshot(&account)?;
-    let restore = ["restore", snapshot.as_str(), "--yes"];
-    steps.run("down and up", down_and_up)?;
-    steps.run("restore without permission", |account| restore_prints_the_denied_reboots(account, &restore))?;
-    steps.run("restore", |account| a_rerun_finishes_the_restore(account, &restore))?;
-    steps.run("restore after the volume moved", restore_moves_the_volume_back)?;
+    scenario(&mut steps)?;
 
     ensure!(steps.failed.is_empty(), "failed steps: {:?}", steps.failed);
     account.finish()
+}
+
+fn check_roles(account: &Account) -> Result<()> {
+    let denied = iam::denied_calls(&account.cloud.resources(), &account.cloud.calls())?;
+    ensure!(denied.is_empty(), "the roles do not allow {denied:#?}");
+    Ok(())
 }
 
 fn take_snapshot(account: &Account) -> Result<String> {
