@@ -122,23 +122,27 @@ fn run_script(cluster: &mut dyn EtcdCluster) -> Result<Vec<String>> {
     Ok(transcript)
 }
 
-/// The simulator's model gives the same results as the newest etcd version under test. If all versions are under test,
-/// the oldest is compared too.
-#[test]
-fn simulated_etcd_matches_real_etcd() -> Result<()> {
-    let modelled = run_script(&mut Simulated::new())?;
-    let covered = EtcdVersion::covered()?;
-    let oldest = covered.first().filter(|_| covered.len() == EtcdVersion::ALL.len());
-    for version in covered.last().into_iter().chain(oldest).copied() {
-        let mut cluster = Real::new(version)?;
-        let real = run_script(&mut cluster).with_context(|| format!("on etcd {version}"))?;
-        ensure!(
-            real == modelled,
-            "etcd {version} returned\n{}\nthe model returned\n{}",
-            real.join("\n"),
-            modelled.join("\n")
-        );
-        cluster.finish()?;
+mod slow {
+    use super::*;
+
+    /// The simulator's model gives the same results as the newest etcd version under test. If all versions are under test,
+    /// the oldest is compared too.
+    #[test]
+    fn simulated_etcd_matches_real_etcd() -> Result<()> {
+        let modelled = run_script(&mut Simulated::new())?;
+        let covered = EtcdVersion::covered()?;
+        let oldest = covered.first().filter(|_| covered.len() == EtcdVersion::ALL.len());
+        for version in covered.last().into_iter().chain(oldest).copied() {
+            let mut cluster = Real::new(version)?;
+            let real = run_script(&mut cluster).with_context(|| format!("on etcd {version}"))?;
+            ensure!(
+                real == modelled,
+                "etcd {version} returned\n{}\nthe model returned\n{}",
+                real.join("\n"),
+                modelled.join("\n")
+            );
+            cluster.finish()?;
+        }
+        Ok(())
     }
-    Ok(())
 }

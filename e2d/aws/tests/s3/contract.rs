@@ -49,10 +49,14 @@ async fn versitygw_passes_the_conformance_suite() -> Result<()> {
     bucket.passed()
 }
 
-/// moto is a second S3 implementation, and also covers the delete race that versitygw fails.
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn moto_passes_the_conformance_suite() -> Result<()> {
-    let bucket = Fixture::moto("moto")?;
-    check_conformance(&bucket.server, &LONG_RACES).await?;
-    bucket.passed()
+mod slow {
+    use super::*;
+
+    /// moto is a second S3 implementation, and also covers the delete race that versitygw fails.
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn moto_passes_the_conformance_suite() -> Result<()> {
+        let bucket = Fixture::moto("moto")?;
+        check_conformance(&bucket.server, &LONG_RACES).await?;
+        bucket.passed()
+    }
 }

@@ -27,37 +27,6 @@ async fn operation_errors(store: &dyn Store) -> Result<[Option<StoreError>; 4]> 
     ])
 }
 
-/// S2: a bucket that is missing, denies access or is unreachable is never treated as an empty store.
-#[tokio::test]
-async fn unreadable_bucket_is_not_treated_as_empty() -> Result<()> {
-    let mut bucket = Fixture::versitygw("refusals")?;
-    let good = test_options(bucket.server.endpoint());
-    let wrong = AwsOptions { key: Some((S3Server::KEY.to_owned(), "wrong".into())), ..good.clone() };
-    let missing = S3Store::new(Bucket::new("missing/folder")?, good);
-    let denied = S3Store::new(Bucket::new(S3Server::BUCKET)?, wrong);
-    for error in operation_errors(&missing).await? {
-        let message = format!("{error:?}");
-        ensure!(matches!(error, Some(StoreError::Malformed { .. })) && message.contains("NoSuchBucket"), "{message}");
-    }
-    for error in operation_errors(&denied).await? {
-        ensure!(matches!(error, Some(StoreError::Denied { .. })), "{error:?}");
-    }
-    let store = store(bucket.server.endpoint(), "down")?;
-    ensure!(store.get(&Key::new("lineage")?, 100).await?.is_none());
-    // The frozen server accepts the connection and the request, but never responds.
-    bucket.server.process.freeze()?;
-    let timed_out = tokio::time::timeout(TIMEOUT, store.get(&Key::new("lineage")?, 100)).await;
-    ensure!(matches!(timed_out, Ok(Err(StoreError::Unreachable { .. }))), "{timed_out:?}");
-    bucket.server.process.thaw()?;
-    bucket.server.process.kill()?;
-    let [reads @ .., write] = operation_errors(&*store).await?;
-    for error in reads {
-        ensure!(matches!(error, Some(StoreError::Unreachable { .. })), "{error:?}");
-    }
-    ensure!(matches!(write, Some(StoreError::Ambiguous { .. })), "{write:?}");
-    bucket.passed()
-}
-
 /// S1: a server that ignores conditional writes is rejected before any write depends on them.
 #[tokio::test]
 async fn server_that_ignores_conditions_is_rejected() -> Result<()> {
@@ -209,4 +178,42 @@ async fn listing_continues_past_an_empty_page() -> Result<()> {
     let without_token = store(endpoint, "a")?.list(&Prefix::default(), None, 10).await;
     ensure!(matches!(without_token, Err(StoreError::Malformed { .. })), "{without_token:?}");
     Ok(())
+}
+
+mod slow {
+    use super::*;
+
+    /// S2: a bucket that is missing, denies access or is unreachable is never treated as an empty store.
+    #[tokio::test]
+    async fn unreadable_bucket_is_not_treated_as_empty() -> Result<()> {
+        let mut bucket = Fixture::versitygw("refusals")?;
+        let good = test_options(bucket.server.endpoint());
+        let wrong = AwsOptions { key: Some((S3Server::KEY.to_owned(), "wrong".into())), ..good.clone() };
+        let missing = S3Store::new(Bucket::new("missing/folder")?, good);
+        let denied = S3Store::new(Bucket::new(S3Server::BUCKET)?, wrong);
+        for error in operation_errors(&missing).await? {
+            let message = format!("{error:?}");
+            ensure!(
+                matches!(error, Some(StoreError::Malformed { .. })) && message.contains("NoSuchBucket"),
+                "{message}"
+            );
+        }
+        for error in operation_errors(&denied).await? {
+            ensure!(matches!(error, Some(StoreError::Denied { .. })), "{error:?}");
+        }
+        let store = store(bucket.server.endpoint(), "down")?;
+        ensure!(store.get(&Key::new("lineage")?, 100).await?.is_none());
+        // The frozen server accepts the connection and the request, but never responds.
+        bucket.server.process.freeze()?;
+        let timed_out = tokio::time::timeout(TIMEOUT, store.get(&Key::new("lineage")?, 100)).await;
+        ensure!(matches!(timed_out, Ok(Err(StoreError::Unreachable { .. }))), "{timed_out:?}");
+        bucket.server.process.thaw()?;
+        bucket.server.process.kill()?;
+        let [reads @ .., write] = operation_errors(&*store).await?;
+        for error in reads {
+            ensure!(matches!(error, Some(StoreError::Unreachable { .. })), "{error:?}");
+        }
+        ensure!(matches!(write, Some(StoreError::Ambiguous { .. })), "{write:?}");
+        bucket.passed()
+    }
 }

@@ -199,38 +199,42 @@ async fn lost_completion_does_not_repeat_the_upload() -> Result<()> {
     bucket.passed()
 }
 
-/// S1, S2: a transient failure is never taken as a result. A third of the requests are dropped before, during or after
-/// execution, get a spurious error, or get a truncated response. No operation may wrongly report success, a missing
-/// object or an empty listing.
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn versitygw_passes_the_conformance_suite_with_network_faults() -> Result<()> {
-    let bucket = Fixture::versitygw("weather")?;
-    let request_count = AtomicUsize::new(0);
-    bucket.proxy.set_handler(move |_| {
-        // Hash the counter so that the faults do not synchronize with the clients' request patterns.
-        let request_count = request_count.fetch_add(1, Ordering::Relaxed).wrapping_mul(0x9e37_79b9) >> 8;
-        let actions = [
-            ProxyAction::DropRequest,
-            ProxyAction::TruncateRequest,
-            ProxyAction::DropResponse,
-            ProxyAction::TruncateResponse(5),
-            ProxyAction::Reject(500),
-            ProxyAction::Reject(503),
-            ProxyAction::Reject(403),
-            ProxyAction::Reject(412),
-            ProxyAction::Delay(Duration::from_millis(50)),
-        ];
-        if request_count.is_multiple_of(3) {
-            actions[request_count / 3 % actions.len()].clone()
-        } else {
-            ProxyAction::Pass
+mod slow {
+    use super::*;
+
+    /// S1, S2: a transient failure is never taken as a result. A third of the requests are dropped before, during or after
+    /// execution, get a spurious error, or get a truncated response. No operation may wrongly report success, a missing
+    /// object or an empty listing.
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn versitygw_passes_the_conformance_suite_with_network_faults() -> Result<()> {
+        let bucket = Fixture::versitygw("weather")?;
+        let request_count = AtomicUsize::new(0);
+        bucket.proxy.set_handler(move |_| {
+            // Hash the counter so that the faults do not synchronize with the clients' request patterns.
+            let request_count = request_count.fetch_add(1, Ordering::Relaxed).wrapping_mul(0x9e37_79b9) >> 8;
+            let actions = [
+                ProxyAction::DropRequest,
+                ProxyAction::TruncateRequest,
+                ProxyAction::DropResponse,
+                ProxyAction::TruncateResponse(5),
+                ProxyAction::Reject(500),
+                ProxyAction::Reject(503),
+                ProxyAction::Reject(403),
+                ProxyAction::Reject(412),
+                ProxyAction::Delay(Duration::from_millis(50)),
+            ];
+            if request_count.is_multiple_of(3) {
+                actions[request_count / 3 % actions.len()].clone()
+            } else {
+                ProxyAction::Pass
+            }
+        });
+        for property in PROPERTIES.iter().filter(|property| !SKIPPED.contains(&property.name)) {
+            let handle = |_| Ok(Arc::new(RetryingStore(bucket.store(property.name)?)) as Arc<dyn Store>);
+            let handles: Result<Handles> = (0..2).map(handle).collect();
+            (property.check)(handles?).await.context(property.name)?;
         }
-    });
-    for property in PROPERTIES.iter().filter(|property| !SKIPPED.contains(&property.name)) {
-        let handle = |_| Ok(Arc::new(RetryingStore(bucket.store(property.name)?)) as Arc<dyn Store>);
-        let handles: Result<Handles> = (0..2).map(handle).collect();
-        (property.check)(handles?).await.context(property.name)?;
+        ensure!(SKIPPED.iter().all(|name| PROPERTIES.iter().any(|property| property.name == *name)));
+        bucket.passed()
     }
-    ensure!(SKIPPED.iter().all(|name| PROPERTIES.iter().any(|property| property.name == *name)));
-    bucket.passed()
 }

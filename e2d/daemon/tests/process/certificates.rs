@@ -61,28 +61,6 @@ fn quoted(text: &str) -> Result<&str> {
 }
 
 #[test]
-fn certificates_renewed_in_the_future_are_reissued_automatically() -> Result<()> {
-    let mut cluster = with_tls("future-certificates", EtcdVersion::V3_6, true)?;
-    let clock = cluster.clock()?;
-    for is_running in [true, false] {
-        clock.set(300 * DAY)?;
-        cluster.start_all()?;
-        cluster.wait_status(0, "a renewal", starts_in_the_future)?;
-        ensure!(cluster.sh(0, GET).is_err(), "etcdctl has the right time");
-        if !is_running {
-            cluster.stop(0)?;
-        }
-        clock.set(0)?;
-        if !is_running {
-            cluster.start_all()?;
-        }
-        clients_connect(&cluster)?;
-        cluster.stop(0)?;
-    }
-    cluster.finish(&base_log_gate())
-}
-
-#[test]
 fn certificates_expired_by_a_clock_step_are_renewed_at_once() -> Result<()> {
     let mut cluster = with_tls("overtaken", EtcdVersion::V3_6, true)?;
     let clock = cluster.clock()?;
@@ -91,27 +69,6 @@ fn certificates_expired_by_a_clock_step_are_renewed_at_once() -> Result<()> {
     cluster.wait_status(0, "a renewal", starts_in_the_future)?;
     cluster.wait_health(0, "healthy")?;
     cluster.finish(&base_log_gate())
-}
-
-#[test]
-fn status_and_doctor_print_the_renew_command_without_a_ca_key() -> Result<()> {
-    let mut cluster = with_tls("future-files", EtcdVersion::V3_6, false)?;
-    let ahead = e2d_testkit::Clock::open(&cluster.path(""), "ahead")?;
-    ahead.set(300 * DAY)?;
-    let environment = ahead.environment().map(|(name, value)| format!("{name}={value}")).join(" ");
-    cluster.start_all()?;
-    // e2d refuses to load these files, but etcd serves them.
-    cluster.sh(0, &format!("{environment} e2d pki renew ca node"))?;
-    let status = cluster.wait_health(0, "degraded: CertificateNotYetValid")?;
-    ensure!(cluster.sh(0, GET).is_err());
-    let (code, check) = doctor(&cluster, "certificates")?;
-    ensure!(code == Some(1) && check["status"] == "fail", "{check}");
-    ensure!(check["detail"].to_string().contains("is not valid before"), "{check}");
-    let next = status.lines().last().and_then(|line| line.strip_prefix("Next: ")).context("no next command")?;
-    ensure!(next.starts_with(quoted(check["fix"].as_str().unwrap_or_default())?), "{next}\n{check}");
-    ensure!(cluster.sh(0, next)?.contains("issued"));
-    clients_connect(&cluster)?;
-    cluster.finish(&base_log_gate().allow("CertificateInvalid", "the files are not yet valid"))
 }
 
 #[test]
@@ -203,4 +160,51 @@ fn doctor_passes_before_the_first_start_and_fails_without_a_cluster() -> Result<
     cluster.kill_etcd(0);
     wait_for(WAIT_TIMEOUT, "doctor to fail", || expect(&cluster, 1, "fail"))?;
     cluster.finish(&base_log_gate())
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn certificates_renewed_in_the_future_are_reissued_automatically() -> Result<()> {
+        let mut cluster = with_tls("future-certificates", EtcdVersion::V3_6, true)?;
+        let clock = cluster.clock()?;
+        for is_running in [true, false] {
+            clock.set(300 * DAY)?;
+            cluster.start_all()?;
+            cluster.wait_status(0, "a renewal", starts_in_the_future)?;
+            ensure!(cluster.sh(0, GET).is_err(), "etcdctl has the right time");
+            if !is_running {
+                cluster.stop(0)?;
+            }
+            clock.set(0)?;
+            if !is_running {
+                cluster.start_all()?;
+            }
+            clients_connect(&cluster)?;
+            cluster.stop(0)?;
+        }
+        cluster.finish(&base_log_gate())
+    }
+
+    #[test]
+    fn status_and_doctor_print_the_renew_command_without_a_ca_key() -> Result<()> {
+        let mut cluster = with_tls("future-files", EtcdVersion::V3_6, false)?;
+        let ahead = e2d_testkit::Clock::open(&cluster.path(""), "ahead")?;
+        ahead.set(300 * DAY)?;
+        let environment = ahead.environment().map(|(name, value)| format!("{name}={value}")).join(" ");
+        cluster.start_all()?;
+        // e2d refuses to load these files, but etcd serves them.
+        cluster.sh(0, &format!("{environment} e2d pki renew ca node"))?;
+        let status = cluster.wait_health(0, "degraded: CertificateNotYetValid")?;
+        ensure!(cluster.sh(0, GET).is_err());
+        let (code, check) = doctor(&cluster, "certificates")?;
+        ensure!(code == Some(1) && check["status"] == "fail", "{check}");
+        ensure!(check["detail"].to_string().contains("is not valid before"), "{check}");
+        let next = status.lines().last().and_then(|line| line.strip_prefix("Next: ")).context("no next command")?;
+        ensure!(next.starts_with(quoted(check["fix"].as_str().unwrap_or_default())?), "{next}\n{check}");
+        ensure!(cluster.sh(0, next)?.contains("issued"));
+        clients_connect(&cluster)?;
+        cluster.finish(&base_log_gate().allow("CertificateInvalid", "the files are not yet valid"))
+    }
 }

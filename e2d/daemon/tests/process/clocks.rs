@@ -53,25 +53,32 @@ fn restore_at_a_time_is_correct_or_refused_after_a_clock_step() -> Result<()> {
     cluster.finish(&base_log_gate().allow("quarantined etcd data", "a restore quarantines the data"))
 }
 
-/// S14
-#[test]
-fn forward_clock_jump_expires_no_backup() -> Result<()> {
-    let mut cluster = Cluster::new("clock-retention", EtcdVersion::V3_6, 1)?;
-    let clock = cluster.clock()?;
-    cluster.serve_with(&["--snapshot-interval", "1s"])?;
-    for revision in 2..=6 {
-        cluster.etcdctl(0, &["put", "state", "any"])?;
-        cluster.wait_status(0, "a snapshot", |status| status["store"]["newest_revision"] == revision)?;
+mod slow {
+    use super::*;
+
+    /// S14
+    #[test]
+    fn forward_clock_jump_expires_no_backup() -> Result<()> {
+        let mut cluster = Cluster::new("clock-retention", EtcdVersion::V3_6, 1)?;
+        let clock = cluster.clock()?;
+        cluster.serve_with(&["--snapshot-interval", "1s"])?;
+        for revision in 2..=6 {
+            cluster.etcdctl(0, &["put", "state", "any"])?;
+            cluster.wait_status(0, "a snapshot", |status| status["store"]["newest_revision"] == revision)?;
+        }
+        let snapshots =
+            || -> Result<Value> { Ok(serde_json::from_str(&cluster.run_ok(0, &["snapshot", "list", "-o", "json"])?)?) };
+        let before = snapshots()?;
+        clock.set(2 * 365 * 24 * HOUR)?;
+        ensure!(
+            cluster.sh(0, "e2d snapshot prune --dry-run")?.contains("would delete  archives/"),
+            "they look expired"
+        );
+        let runs = || Ok::<_, anyhow::Error>(cluster.log(0)?.matches(r#""decision":"prune""#).count());
+        // The second run starts after the first has finished.
+        let wanted = runs()? + 2;
+        wait_until(WAIT_TIMEOUT, "pruning", || Ok(runs()? >= wanted))?;
+        assert_eq!(snapshots()?, before);
+        cluster.finish(&base_log_gate())
     }
-    let snapshots =
-        || -> Result<Value> { Ok(serde_json::from_str(&cluster.run_ok(0, &["snapshot", "list", "-o", "json"])?)?) };
-    let before = snapshots()?;
-    clock.set(2 * 365 * 24 * HOUR)?;
-    ensure!(cluster.sh(0, "e2d snapshot prune --dry-run")?.contains("would delete  archives/"), "they look expired");
-    let runs = || Ok::<_, anyhow::Error>(cluster.log(0)?.matches(r#""decision":"prune""#).count());
-    // The second run starts after the first has finished.
-    let wanted = runs()? + 2;
-    wait_until(WAIT_TIMEOUT, "pruning", || Ok(runs()? >= wanted))?;
-    assert_eq!(snapshots()?, before);
-    cluster.finish(&base_log_gate())
 }

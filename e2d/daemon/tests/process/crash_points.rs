@@ -335,110 +335,6 @@ fn plaintext_files(dir: &Utf8Path) -> Result<Vec<Utf8PathBuf>> {
     Ok(found)
 }
 
-/// S3 S15 S19: kills the node at each step of a snapshot, its verification and a delta upload, and kills
-/// `e2d snapshot prune` at each step of pruning.
-///
-/// An incomplete snapshot is never listed, the backed-up revision never decreases, and every acknowledged write
-/// survives: first with the disk, and finally without it.
-#[tokio::test(flavor = "multi_thread")]
-async fn crash_at_any_backup_step_loses_nothing() -> Result<()> {
-    let flags = ["--snapshot-interval", "1s", "--delta-interval", "100ms"];
-    let mut harness = Harness::new("backup_crashes", &flags)?;
-    harness.start_unblocked()?;
-    harness.cluster.wait_serving(0)?;
-    harness.crash()?;
-    let mut before = 0;
-    for point in BACKUP {
-        harness.start()?;
-        harness.run_until(point, Harness::write)?;
-        harness.crash()?;
-        let contents = harness.contents().await?;
-        ensure!(contents.damaged.is_empty(), "{point:?}: {:?}", contents.damaged);
-        let reachable =
-            contents.archives.iter().map(|listed| contents.reachable_revision(listed).0).max().unwrap_or_default();
-        ensure!(reachable >= before, "{point:?}: the restorable revision fell from {before} to {reachable}");
-        before = reachable;
-    }
-    harness.start_unblocked()?;
-    harness.assert_no_loss()?;
-    // Take more than three snapshots, because pruning always keeps the newest three.
-    for _ in 0..4 {
-        harness.write()?;
-        harness.cluster.run_ok(0, &["snapshot", "save"])?;
-    }
-    harness.write_and_back_up()?;
-    harness.crash()?;
-
-    let newest = |contents: &Contents| {
-        let verified = contents.archives.iter().filter(|listed| listed.verified.is_some());
-        verified.map(|listed| listed.archive.id).rev().take(3).collect::<Vec<_>>()
-    };
-    let kept = newest(&harness.contents().await?);
-    for point in RETENTION {
-        let args = ["snapshot", "prune", "--yes", "--snapshot-retention-time", "1s", "--snapshot-url", "s3://store/"];
-        let args = [&args[..], &["--snapshot-key-file", &harness.flags[1]]].concat();
-        let mut prune = harness.cluster.spawn(0, &args)?;
-        harness.run_until(point, |_| Ok(()))?;
-        prune.kill()?;
-        ensure!(newest(&harness.contents().await?) == kept, "{point:?}: the newest three snapshots changed");
-    }
-
-    fs_err::remove_dir_all(harness.cluster.data_dir(0))?;
-    harness.start_unblocked()?;
-    harness.assert_no_loss()?;
-    harness.finish(&base_log_gate().allow("SnapshotUnreadable", "a partly pruned snapshot has lost its key"))
-}
-
-/// S3 S9 S15 S19: a replacement node is killed at each step of its restore, and still ends up with every write.
-#[test]
-fn crash_at_any_restore_step_loses_nothing() -> Result<()> {
-    let mut harness = Harness::new("restore_crashes", &["--delta-interval", "100ms"])?;
-    harness.start_unblocked()?;
-    harness.cluster.wait_serving(0)?;
-    harness.cluster.wait_first_snapshot(0)?;
-    for _ in 0..3 {
-        harness.write_and_back_up()?;
-    }
-    harness.crash()?;
-
-    // Without its record, the member writes its boot ID again.
-    fs_err::remove_dir_all(harness.cluster.path("store/liveness"))?;
-    for point in LIVENESS {
-        harness.start()?;
-        harness.run_until(point, |_| Ok(()))?;
-        harness.crash()?;
-    }
-    fs_err::remove_dir_all(harness.cluster.data_dir(0))?;
-
-    for point in RESTORE {
-        harness.start()?;
-        harness.run_until(point, |_| Ok(()))?;
-        harness.crash()?;
-    }
-    harness.start_unblocked()?;
-    harness.assert_no_loss()?;
-    // The first write may land in the new epoch's first snapshot. The second is in a delta, which the next restore needs.
-    harness.write_and_back_up()?;
-    harness.write_and_back_up()?;
-    harness.crash()?;
-    fs_err::remove_dir_all(harness.cluster.data_dir(0))?;
-
-    // A restore that fails halfway leaves no plaintext either.
-    harness.start()?;
-    harness.set_faults(|kind| if kind == "GET segment" { ProxyAction::Reject(500) } else { ProxyAction::Pass });
-    harness.cluster.wait_status(0, "the restore to fail", |status| {
-        let failures = status["failures"].to_string();
-        failures.contains("RestoreFailed") && failures.contains("cannot download delta")
-    })?;
-    ensure!(harness.cluster.stop(0)?.success());
-    let left = plaintext_files(&harness.cluster.data_dir(0))?;
-    ensure!(left.is_empty(), "plaintext was left on disk (S19): {left:?}");
-
-    harness.start_unblocked()?;
-    harness.assert_no_loss()?;
-    harness.finish(&base_log_gate().allow("action failed", "the delta download is rejected once"))
-}
-
 /// S16: a snapshot and a delta that a node sent before it was killed reach the store after a new epoch is live. Both
 /// are newer than the revision that the new epoch was restored from. They must never be restored, even if the disk is
 /// lost again before the new epoch has a snapshot of its own.
@@ -494,38 +390,6 @@ async fn late_uploads_from_an_old_epoch_are_never_restored() -> Result<()> {
     harness.finish(&base_log_gate())
 }
 
-/// T7 S3 S15 S19: the node is killed at each step of a pause and of the following resume.
-#[test]
-fn crash_at_any_pause_or_resume_step_loses_nothing() -> Result<()> {
-    let mut harness = Harness::new("pause_crashes", &[])?;
-    harness.start_unblocked()?;
-    harness.cluster.wait_serving(0)?;
-    harness.cluster.wait_first_snapshot(0)?;
-    for (args, points) in [(&["pause", "--yes"][..], &PAUSE[..]), (&["resume"], &RESUME)] {
-        for point in points {
-            let mut command: Option<Process> = None;
-            harness.run_until(*point, |harness| {
-                let status = harness.cluster.status(0)?;
-                let revision = |of: &Value, name: &str| of[name].as_i64().unwrap_or_default();
-                let is_in_snapshot = revision(&status["store"], "newest_revision") >= revision(&status, "revision");
-                let is_serving = status["serves"] == true && is_in_snapshot;
-                // Repeat the command after each crash, until the request has been stored.
-                if command.is_none() && (is_serving || is_waiting(&status, "Paused")) {
-                    // If etcd is serving, this gives the disk a write that no snapshot has.
-                    harness.write()?;
-                    command = Some(harness.cluster.spawn(0, args)?);
-                }
-                Ok(())
-            })?;
-            harness.crash()?;
-            harness.start()?;
-        }
-    }
-    harness.unblock_store();
-    harness.assert_no_loss()?;
-    harness.finish(&base_log_gate())
-}
-
 /// S3: during a pause, the disk may be lost before its final snapshot is stored. The pending delta is therefore
 /// uploaded first.
 #[test]
@@ -562,4 +426,145 @@ fn disk_loss_before_the_final_snapshot_loses_nothing() -> Result<()> {
     ensure!(result.lines().count() == 1 && result.contains("is live and serving"), "{result}");
     harness.assert_no_loss()?;
     harness.finish(&base_log_gate())
+}
+
+mod slow {
+    use super::*;
+
+    /// S3 S15 S19: kills the node at each step of a snapshot, its verification and a delta upload, and kills
+    /// `e2d snapshot prune` at each step of pruning.
+    ///
+    /// An incomplete snapshot is never listed, the backed-up revision never decreases, and every acknowledged write
+    /// survives: first with the disk, and finally without it.
+    #[tokio::test(flavor = "multi_thread")]
+    async fn crash_at_any_backup_step_loses_nothing() -> Result<()> {
+        let flags = ["--snapshot-interval", "1s", "--delta-interval", "100ms"];
+        let mut harness = Harness::new("backup_crashes", &flags)?;
+        harness.start_unblocked()?;
+        harness.cluster.wait_serving(0)?;
+        harness.crash()?;
+        let mut before = 0;
+        for point in BACKUP {
+            harness.start()?;
+            harness.run_until(point, Harness::write)?;
+            harness.crash()?;
+            let contents = harness.contents().await?;
+            ensure!(contents.damaged.is_empty(), "{point:?}: {:?}", contents.damaged);
+            let reachable =
+                contents.archives.iter().map(|listed| contents.reachable_revision(listed).0).max().unwrap_or_default();
+            ensure!(reachable >= before, "{point:?}: the restorable revision fell from {before} to {reachable}");
+            before = reachable;
+        }
+        harness.start_unblocked()?;
+        harness.assert_no_loss()?;
+        // Take more than three snapshots, because pruning always keeps the newest three.
+        for _ in 0..4 {
+            harness.write()?;
+            harness.cluster.run_ok(0, &["snapshot", "save"])?;
+        }
+        harness.write_and_back_up()?;
+        harness.crash()?;
+
+        let newest = |contents: &Contents| {
+            let verified = contents.archives.iter().filter(|listed| listed.verified.is_some());
+            verified.map(|listed| listed.archive.id).rev().take(3).collect::<Vec<_>>()
+        };
+        let kept = newest(&harness.contents().await?);
+        for point in RETENTION {
+            let args =
+                ["snapshot", "prune", "--yes", "--snapshot-retention-time", "1s", "--snapshot-url", "s3://store/"];
+            let args = [&args[..], &["--snapshot-key-file", &harness.flags[1]]].concat();
+            let mut prune = harness.cluster.spawn(0, &args)?;
+            harness.run_until(point, |_| Ok(()))?;
+            prune.kill()?;
+            ensure!(newest(&harness.contents().await?) == kept, "{point:?}: the newest three snapshots changed");
+        }
+
+        fs_err::remove_dir_all(harness.cluster.data_dir(0))?;
+        harness.start_unblocked()?;
+        harness.assert_no_loss()?;
+        harness.finish(&base_log_gate().allow("SnapshotUnreadable", "a partly pruned snapshot has lost its key"))
+    }
+
+    /// S3 S9 S15 S19: a replacement node is killed at each step of its restore, and still ends up with every write.
+    #[test]
+    fn crash_at_any_restore_step_loses_nothing() -> Result<()> {
+        let mut harness = Harness::new("restore_crashes", &["--delta-interval", "100ms"])?;
+        harness.start_unblocked()?;
+        harness.cluster.wait_serving(0)?;
+        harness.cluster.wait_first_snapshot(0)?;
+        for _ in 0..3 {
+            harness.write_and_back_up()?;
+        }
+        harness.crash()?;
+
+        // Without its record, the member writes its boot ID again.
+        fs_err::remove_dir_all(harness.cluster.path("store/liveness"))?;
+        for point in LIVENESS {
+            harness.start()?;
+            harness.run_until(point, |_| Ok(()))?;
+            harness.crash()?;
+        }
+        fs_err::remove_dir_all(harness.cluster.data_dir(0))?;
+
+        for point in RESTORE {
+            harness.start()?;
+            harness.run_until(point, |_| Ok(()))?;
+            harness.crash()?;
+        }
+        harness.start_unblocked()?;
+        harness.assert_no_loss()?;
+        // The first write may land in the new epoch's first snapshot. The second is in a delta, which the next restore needs.
+        harness.write_and_back_up()?;
+        harness.write_and_back_up()?;
+        harness.crash()?;
+        fs_err::remove_dir_all(harness.cluster.data_dir(0))?;
+
+        // A restore that fails halfway leaves no plaintext either.
+        harness.start()?;
+        harness.set_faults(|kind| if kind == "GET segment" { ProxyAction::Reject(500) } else { ProxyAction::Pass });
+        harness.cluster.wait_status(0, "the restore to fail", |status| {
+            let failures = status["failures"].to_string();
+            failures.contains("RestoreFailed") && failures.contains("cannot download delta")
+        })?;
+        ensure!(harness.cluster.stop(0)?.success());
+        let left = plaintext_files(&harness.cluster.data_dir(0))?;
+        ensure!(left.is_empty(), "plaintext was left on disk (S19): {left:?}");
+
+        harness.start_unblocked()?;
+        harness.assert_no_loss()?;
+        harness.finish(&base_log_gate().allow("action failed", "the delta download is rejected once"))
+    }
+
+    /// T7 S3 S15 S19: the node is killed at each step of a pause and of the following resume.
+    #[test]
+    fn crash_at_any_pause_or_resume_step_loses_nothing() -> Result<()> {
+        let mut harness = Harness::new("pause_crashes", &[])?;
+        harness.start_unblocked()?;
+        harness.cluster.wait_serving(0)?;
+        harness.cluster.wait_first_snapshot(0)?;
+        for (args, points) in [(&["pause", "--yes"][..], &PAUSE[..]), (&["resume"], &RESUME)] {
+            for point in points {
+                let mut command: Option<Process> = None;
+                harness.run_until(*point, |harness| {
+                    let status = harness.cluster.status(0)?;
+                    let revision = |of: &Value, name: &str| of[name].as_i64().unwrap_or_default();
+                    let is_in_snapshot = revision(&status["store"], "newest_revision") >= revision(&status, "revision");
+                    let is_serving = status["serves"] == true && is_in_snapshot;
+                    // Repeat the command after each crash, until the request has been stored.
+                    if command.is_none() && (is_serving || is_waiting(&status, "Paused")) {
+                        // If etcd is serving, this gives the disk a write that no snapshot has.
+                        harness.write()?;
+                        command = Some(harness.cluster.spawn(0, args)?);
+                    }
+                    Ok(())
+                })?;
+                harness.crash()?;
+                harness.start()?;
+            }
+        }
+        harness.unblock_store();
+        harness.assert_no_loss()?;
+        harness.finish(&base_log_gate())
+    }
 }

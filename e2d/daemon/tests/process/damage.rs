@@ -62,16 +62,6 @@ fn restore_skips_a_truncated_snapshot() -> Result<()> {
 }
 
 #[test]
-fn restore_skips_a_damaged_snapshot_if_deltas_cover_it() -> Result<()> {
-    let (mut cluster, _) = lose_newest_snapshot("fallback", 3, flip_bytes)?;
-    cluster.start_all()?;
-    assert_eq!(cluster.etcdctl(0, &["get", "a", "c", "--print-value-only"])?, "a\nb\n");
-    assert_eq!(cluster.status(0)?["lineage"]["epoch"], 3, "expected exactly one failed restore attempt");
-    ensure!(cluster.run_ok(0, &["snapshot", "list"])?.contains("damaged"));
-    cluster.finish(&log_gate())
-}
-
-#[test]
 fn lossy_restore_fallback_waits_for_an_operator() -> Result<()> {
     let (mut cluster, store) = lose_newest_snapshot("lossy", 1, flip_bytes)?;
     fs_err::remove_dir_all(store.join("segments"))?;
@@ -108,22 +98,6 @@ fn with_failing_etcd(name: &str, marker: &str, failure: &str) -> Result<(Cluster
     Ok((cluster, node))
 }
 
-#[test]
-fn persistent_fault_causes_only_one_resync() -> Result<()> {
-    let (mut cluster, old) = with_failing_etcd("incurable", "../broken", "echo 'panic: bad binary' >&2; exit 2")?;
-    let is_failing = |status: &Value| status["phase"] == "joining" && is_degraded(status, "EtcdCrashLoop");
-    let node = cluster.wait_status(0, "the resync to fail", is_failing)?["node"].clone();
-    assert_ne!(node, old);
-    cluster.stop(0)?;
-    cluster.start(0)?;
-    cluster.wait_status(0, "etcd to fail again after e2d restarts", is_failing)?;
-    assert_eq!(cluster.log(0)?.matches("quarantined etcd data").count(), 1);
-    fs_err::remove_file(cluster.path("broken"))?;
-    cluster.wait_serving(0)?;
-    assert_eq!(cluster.etcdctl(0, &["get", "key", "--print-value-only"])?, "kept\n");
-    cluster.finish(&log_gate())
-}
-
 mod slow {
     use super::*;
 
@@ -139,5 +113,31 @@ mod slow {
         assert_ne!(cluster.status(0)?["node"], old);
         assert_eq!(cluster.etcdctl(0, &["get", "key", "--print-value-only"])?, "kept\n");
         cluster.finish(&log_gate().allow("EtcdHung", "etcd hangs twice"))
+    }
+
+    #[test]
+    fn restore_skips_a_damaged_snapshot_if_deltas_cover_it() -> Result<()> {
+        let (mut cluster, _) = lose_newest_snapshot("fallback", 3, flip_bytes)?;
+        cluster.start_all()?;
+        assert_eq!(cluster.etcdctl(0, &["get", "a", "c", "--print-value-only"])?, "a\nb\n");
+        assert_eq!(cluster.status(0)?["lineage"]["epoch"], 3, "expected exactly one failed restore attempt");
+        ensure!(cluster.run_ok(0, &["snapshot", "list"])?.contains("damaged"));
+        cluster.finish(&log_gate())
+    }
+
+    #[test]
+    fn persistent_fault_causes_only_one_resync() -> Result<()> {
+        let (mut cluster, old) = with_failing_etcd("incurable", "../broken", "echo 'panic: bad binary' >&2; exit 2")?;
+        let is_failing = |status: &Value| status["phase"] == "joining" && is_degraded(status, "EtcdCrashLoop");
+        let node = cluster.wait_status(0, "the resync to fail", is_failing)?["node"].clone();
+        assert_ne!(node, old);
+        cluster.stop(0)?;
+        cluster.start(0)?;
+        cluster.wait_status(0, "etcd to fail again after e2d restarts", is_failing)?;
+        assert_eq!(cluster.log(0)?.matches("quarantined etcd data").count(), 1);
+        fs_err::remove_file(cluster.path("broken"))?;
+        cluster.wait_serving(0)?;
+        assert_eq!(cluster.etcdctl(0, &["get", "key", "--print-value-only"])?, "kept\n");
+        cluster.finish(&log_gate())
     }
 }

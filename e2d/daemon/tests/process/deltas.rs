@@ -324,29 +324,35 @@ fn rolled_back_disk_starts_a_new_delta_chain() -> Result<()> {
     cluster.finish(&base_log_gate().allow(message, "the disk was rolled back"))
 }
 
-/// S14: expired snapshots and their deltas are pruned automatically, but the newest three snapshots are kept at any
-/// age.
-#[test]
-fn expired_backups_are_pruned_automatically() -> Result<()> {
-    let mut cluster = Cluster::new("pruned", EtcdVersion::V3_6, 1)?;
-    let flags = ["--snapshot-interval", "1s", "--snapshot-retention-time", "1s", "--delta-interval", "100ms"];
-    cluster.serve_with(&flags)?;
-    let (mut most, end) = (0, Instant::now() + WAIT_TIMEOUT);
-    loop {
-        cluster.etcdctl(0, &["put", "k", "v"])?;
-        let status = cluster.status(0)?;
-        let snapshots = status["store"]["archives"].as_i64().unwrap_or_default();
-        most = most.max(snapshots);
-        if most > 5 && snapshots <= 4 {
-            ensure!(snapshots >= 3, "{status:#}");
-            break;
+mod slow {
+    use super::*;
+
+    /// S14: expired snapshots and their deltas are pruned automatically, but the newest three snapshots are kept at any
+    /// age.
+    #[test]
+    fn expired_backups_are_pruned_automatically() -> Result<()> {
+        let mut cluster = Cluster::new("pruned", EtcdVersion::V3_6, 1)?;
+        let flags = ["--snapshot-interval", "1s", "--snapshot-retention-time", "1s", "--delta-interval", "100ms"];
+        cluster.serve_with(&flags)?;
+        let (mut most, end) = (0, Instant::now() + WAIT_TIMEOUT);
+        loop {
+            cluster.etcdctl(0, &["put", "k", "v"])?;
+            let status = cluster.status(0)?;
+            let snapshots = status["store"]["archives"].as_i64().unwrap_or_default();
+            most = most.max(snapshots);
+            if most > 5 && snapshots <= 4 {
+                ensure!(snapshots >= 3, "{status:#}");
+                break;
+            }
+            ensure!(Instant::now() < end, "the snapshot count peaked at {most}, and is now {snapshots}");
         }
-        ensure!(Instant::now() < end, "the snapshot count peaked at {most}, and is now {snapshots}");
+        let store = cluster.path("store");
+        let url = format!("file://{store}/");
+        let left = cluster.run_ok(
+            0,
+            &["snapshot", "prune", "--snapshot-url", &url, "--snapshot-retention-time", "1h", "--dry-run"],
+        )?;
+        ensure!(left == "would delete  0 deltas\n", "{left}");
+        cluster.finish(&base_log_gate())
     }
-    let store = cluster.path("store");
-    let url = format!("file://{store}/");
-    let left = cluster
-        .run_ok(0, &["snapshot", "prune", "--snapshot-url", &url, "--snapshot-retention-time", "1h", "--dry-run"])?;
-    ensure!(left == "would delete  0 deltas\n", "{left}");
-    cluster.finish(&base_log_gate())
 }

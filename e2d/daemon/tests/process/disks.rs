@@ -152,111 +152,6 @@ const CORRUPT_ALARM: &str = "CorruptAlarm";
 /// The reason code that is logged when e2d disarms an alarm that was restored from a snapshot.
 const ALARM_DISARMED: &str = "RestoredAlarmDisarmed";
 
-/// S3 S6 S13: a running follower or leader whose database is silently corrupted is detected and resynced. If etcd also
-/// detects it (3.4 does not here), the CORRUPT alarm blocks writes until the resync, and is then disarmed
-/// automatically.
-#[test]
-fn silently_corrupted_member_is_resynced() -> Result<()> {
-    let (right, wrong) = (b"the-right-value", b"the-wrong-value");
-    for (version, etcd_detects) in [(EtcdVersion::V3_4, false), (EtcdVersion::V3_6, true)] {
-        let mut cluster = Cluster::new("bad", version, 3)?;
-        // e2d compares hashes every ten health check intervals. If etcd is to detect the corruption first, give it a
-        // minute.
-        let value = if etcd_detects {
-            &["--health-check-interval", "6s", "--etcd-arg", "compact-hash-check-time=1s"][..]
-        } else {
-            &["--health-check-interval", "1s"]
-        };
-        cluster.serve_with(value)?;
-        let leader = cluster.leader()?;
-        cluster.etcdctl(leader, &["put", "here", "the-right-value"])?;
-        let bad = if etcd_detects { leader } else { (leader + 1) % 3 };
-        let good = (bad + 1) % 3;
-        let database = cluster.data_dir(bad).join("member/snap/db");
-        let bytes = wait_for(WAIT_TIMEOUT, "the write to reach the disk", || {
-            let bytes = fs_err::read(&database)?;
-            let there = bytes.windows(right.len()).any(|window| window == right);
-            if there { Ok(bytes) } else { Err(std::io::Error::other("the value is not in the database file yet")) }
-        })?;
-        let file = std::fs::OpenOptions::new().write(true).open(&database)?;
-        for (at, _) in bytes.windows(right.len()).enumerate().filter(|(_, window)| window == right) {
-            file.write_all_at(wrong, at as u64)?;
-        }
-        if etcd_detects {
-            // Nothing is written after this, so the only revision left to hash is already compacted.
-            cluster.etcdctl(leader, &["compact", "2"])?;
-            wait_for_text(WAIT_TIMEOUT, CORRUPT_ALARM, || cluster.log(leader))?;
-        }
-        // Keep writing: unless a mismatch is suspected, e2d hashes only new revisions.
-        let mut n = 0;
-        cluster.wait_status(good, "the member to be resynced", |status| {
-            n += 1;
-            let writes = cluster.etcdctl(good, &["put", "tick", &n.to_string()]).is_ok();
-            let voters = status["members"].as_array().into_iter().flatten().filter(|member| member["learner"] != true);
-            let is_quarantined = cluster.data_dir(bad).join("e2d/quarantine").exists();
-            let reads = || cluster.etcdctl(bad, &["get", "here", "--print-value-only", "--consistency", "s"]);
-            writes
-                && is_quarantined
-                && voters.count() == 3
-                && reads().is_ok_and(|value| value.trim() == "the-right-value")
-        })?;
-        let why = (0..3).map(|n| cluster.why(n, &[])).collect::<Result<String>>()?;
-        let found = if etcd_detects { "this leader's keyspace hash differs" } else { "its keyspace hash at revision" };
-        ensure!(why.contains(found), "{why}");
-        ensure!(why.matches("disarm the CORRUPT alarm").count() == usize::from(etcd_detects), "{why}");
-        let gate = base_log_gate()
-            .allow("DataDiverged", "the test corrupts a member's database")
-            .allow(CORRUPT_ALARM, "etcd detects the corruption")
-            .allow("quarantined etcd data", "a resync quarantines the data");
-        cluster.finish(&gate)?;
-    }
-    Ok(())
-}
-
-/// S13 S21: a snapshot taken during a NOSPACE alarm can be restored. The restored alarm would keep the epoch from going
-/// live, so e2d disarms it and logs that.
-#[test]
-fn restore_disarms_an_alarm_from_the_snapshot() -> Result<()> {
-    for version in [EtcdVersion::V3_4, EtcdVersion::V3_6] {
-        let mut cluster = Cluster::new("alarm", version, 1)?;
-        cluster.link_binaries(version)?;
-        let small = ["--etcd-quota-bytes", "16MiB", "--snapshot-interval", "1s"];
-        cluster.serve_with(&small)?;
-        cluster.etcdctl(0, &["put", "first", "1"])?;
-        let value = "v".repeat(100_000);
-        let full = (0..300).find_map(|n| cluster.etcdctl(0, &["put", &format!("bulk{n}"), &value]).err());
-        ensure!(full.is_some_and(|why| why.to_string().contains("space exceeded")), "the quota was not exceeded");
-        cluster.wait_status(0, "the status to advise raising the quota", |status| {
-            // Also fill any space that e2d has reclaimed meanwhile.
-            let _ = cluster.etcdctl(0, &["put", "more", &value]);
-            status["advice"].to_string().contains("--etcd-quota-bytes")
-        })?;
-        cluster.wait_health(0, "unavailable: QuotaExceeded")?;
-        // etcd accepts deletes during NOSPACE. This creates a new revision, which triggers a snapshot.
-        cluster.etcdctl(0, &["del", "first"])?;
-        let read: serde_json::Value = serde_json::from_str(&cluster.etcdctl(0, &["get", "first", "-w", "json"])?)?;
-        let revision = read["header"]["revision"].as_u64();
-        cluster.wait_status(0, "a snapshot", |status| status["store"]["newest_revision"].as_u64() == revision)?;
-        cluster.destroy(0)?;
-        cluster.serve_with(&small)?;
-        ensure!(cluster.etcdctl(0, &["alarm", "list"])?.trim().is_empty(), "the restored cluster has the alarm");
-        let disarmed = cluster.log(0)?.matches(ALARM_DISARMED).count();
-        ensure!(disarmed >= 1, "disarming the alarm was not logged");
-        ensure!(cluster.stop(0)?.success());
-        cluster.serve_with(&["--etcd-quota-bytes", "64MiB"])?;
-        cluster.etcdctl(0, &["put", "then", "1"])?;
-        let gate = base_log_gate()
-            .allow(ALARM_DISARMED, "the test provokes this error")
-            .allow("NoSpaceAlarm", "the test fills the quota")
-            .allow(
-                "etcd quota is exhausted; delete keys or raise the quota",
-                "live keys fill the quota, so compaction frees nothing",
-            );
-        cluster.finish(&gate)?;
-    }
-    Ok(())
-}
-
 /// S21: if etcd requires authentication and e2d has no credentials, the status reports that with a remedy. The
 /// condition clears when authentication is disabled.
 #[test]
@@ -278,41 +173,156 @@ fn auth_lockout_is_reported_until_auth_is_disabled() -> Result<()> {
     Ok(())
 }
 
-/// S3, S21: the only surviving member waits, names the unreachable members and the remedy, and recovers when one
-/// returns.
-#[test]
-fn sole_survivor_reports_the_lost_members_and_the_remedy() -> Result<()> {
-    let mut cluster = Cluster::bootstrap("alone", EtcdVersion::V3_6, 3)?;
-    cluster.wait_status(0, "a verified snapshot", |status| status["store"]["verified"] != 0)?;
-    cluster.kill(1)?;
-    cluster.kill(2)?;
-    let advised = |status: &serde_json::Value, parts: &[&str]| {
-        let lines = status["advice"].as_array().map(Vec::as_slice).unwrap_or_default();
-        let text: Vec<&str> = lines.iter().filter_map(serde_json::Value::as_str).collect();
-        parts.iter().all(|part| text.join("; ").contains(part))
-    };
-    let (one, two) = (cluster.address(1).to_string(), cluster.address(2).to_string());
-    let parts = [one.as_str(), two.as_str(), "1 of 3 members are reachable", "at least 1 of", "`e2d recover` rebuilds"];
-    cluster.wait_status(0, "the advice to name the unreachable members", |status| advised(status, &parts))?;
-    let shown = cluster.wait_health(0, "unavailable: QuorumLost")?;
-    ensure!(shown.contains("\nadvice ") && shown.contains("\nNext: e2d recover "), "{shown}");
-    let status = cluster.status(0)?;
-    for peer in status["peers"].as_array().into_iter().flatten() {
-        let name = format!("member {} (http://", peer["name"].as_str().unwrap_or_default());
-        ensure!(advised(&status, &[&name]), "{name} is not in {}", status["advice"]);
+mod slow {
+    use super::*;
+
+    /// S3 S6 S13: a running follower or leader whose database is silently corrupted is detected and resynced. If etcd also
+    /// detects it (3.4 does not here), the CORRUPT alarm blocks writes until the resync, and is then disarmed
+    /// automatically.
+    #[test]
+    fn silently_corrupted_member_is_resynced() -> Result<()> {
+        let (right, wrong) = (b"the-right-value", b"the-wrong-value");
+        for (version, etcd_detects) in [(EtcdVersion::V3_4, false), (EtcdVersion::V3_6, true)] {
+            let mut cluster = Cluster::new("bad", version, 3)?;
+            // e2d compares hashes every ten health check intervals. If etcd is to detect the corruption first, give it a
+            // minute.
+            let value = if etcd_detects {
+                &["--health-check-interval", "6s", "--etcd-arg", "compact-hash-check-time=1s"][..]
+            } else {
+                &["--health-check-interval", "1s"]
+            };
+            cluster.serve_with(value)?;
+            let leader = cluster.leader()?;
+            cluster.etcdctl(leader, &["put", "here", "the-right-value"])?;
+            let bad = if etcd_detects { leader } else { (leader + 1) % 3 };
+            let good = (bad + 1) % 3;
+            let database = cluster.data_dir(bad).join("member/snap/db");
+            let bytes = wait_for(WAIT_TIMEOUT, "the write to reach the disk", || {
+                let bytes = fs_err::read(&database)?;
+                let there = bytes.windows(right.len()).any(|window| window == right);
+                if there { Ok(bytes) } else { Err(std::io::Error::other("the value is not in the database file yet")) }
+            })?;
+            let file = std::fs::OpenOptions::new().write(true).open(&database)?;
+            for (at, _) in bytes.windows(right.len()).enumerate().filter(|(_, window)| window == right) {
+                file.write_all_at(wrong, at as u64)?;
+            }
+            if etcd_detects {
+                // Nothing is written after this, so the only revision left to hash is already compacted.
+                cluster.etcdctl(leader, &["compact", "2"])?;
+                wait_for_text(WAIT_TIMEOUT, CORRUPT_ALARM, || cluster.log(leader))?;
+            }
+            // Keep writing: unless a mismatch is suspected, e2d hashes only new revisions.
+            let mut n = 0;
+            cluster.wait_status(good, "the member to be resynced", |status| {
+                n += 1;
+                let writes = cluster.etcdctl(good, &["put", "tick", &n.to_string()]).is_ok();
+                let voters =
+                    status["members"].as_array().into_iter().flatten().filter(|member| member["learner"] != true);
+                let is_quarantined = cluster.data_dir(bad).join("e2d/quarantine").exists();
+                let reads = || cluster.etcdctl(bad, &["get", "here", "--print-value-only", "--consistency", "s"]);
+                writes
+                    && is_quarantined
+                    && voters.count() == 3
+                    && reads().is_ok_and(|value| value.trim() == "the-right-value")
+            })?;
+            let why = (0..3).map(|n| cluster.why(n, &[])).collect::<Result<String>>()?;
+            let found =
+                if etcd_detects { "this leader's keyspace hash differs" } else { "its keyspace hash at revision" };
+            ensure!(why.contains(found), "{why}");
+            ensure!(why.matches("disarm the CORRUPT alarm").count() == usize::from(etcd_detects), "{why}");
+            let gate = base_log_gate()
+                .allow("DataDiverged", "the test corrupts a member's database")
+                .allow(CORRUPT_ALARM, "etcd detects the corruption")
+                .allow("quarantined etcd data", "a resync quarantines the data");
+            cluster.finish(&gate)?;
+        }
+        Ok(())
     }
-    let doctor = cluster.shell(0, &cluster.path(""), "e2d doctor")?;
-    let report = String::from_utf8(doctor.stdout)?;
-    ensure!(doctor.status.code() == Some(1) && report.contains("FAIL  cluster: unavailable: QuorumLost"), "{report}");
-    ensure!(
-        shown.lines().all(|line| line.len() <= 120 || line.contains("file://") || line.starts_with("  e2d ")),
-        "{shown}"
-    );
-    // Without --check, any reply from the daemon is a success.
-    ensure!(cluster.status(0)?["health"]["state"] == "unavailable");
-    cluster.start(1)?;
-    cluster.wait_status(0, "the cluster to recover", |status| {
-        status["serves"] == true && !advised(status, &["unreachable"])
-    })?;
-    cluster.finish(&base_log_gate())
+
+    /// S13 S21: a snapshot taken during a NOSPACE alarm can be restored. The restored alarm would keep the epoch from going
+    /// live, so e2d disarms it and logs that.
+    #[test]
+    fn restore_disarms_an_alarm_from_the_snapshot() -> Result<()> {
+        for version in [EtcdVersion::V3_4, EtcdVersion::V3_6] {
+            let mut cluster = Cluster::new("alarm", version, 1)?;
+            cluster.link_binaries(version)?;
+            let small = ["--etcd-quota-bytes", "16MiB", "--snapshot-interval", "1s"];
+            cluster.serve_with(&small)?;
+            cluster.etcdctl(0, &["put", "first", "1"])?;
+            let value = "v".repeat(100_000);
+            let full = (0..300).find_map(|n| cluster.etcdctl(0, &["put", &format!("bulk{n}"), &value]).err());
+            ensure!(full.is_some_and(|why| why.to_string().contains("space exceeded")), "the quota was not exceeded");
+            cluster.wait_status(0, "the status to advise raising the quota", |status| {
+                // Also fill any space that e2d has reclaimed meanwhile.
+                let _ = cluster.etcdctl(0, &["put", "more", &value]);
+                status["advice"].to_string().contains("--etcd-quota-bytes")
+            })?;
+            cluster.wait_health(0, "unavailable: QuotaExceeded")?;
+            // etcd accepts deletes during NOSPACE. This creates a new revision, which triggers a snapshot.
+            cluster.etcdctl(0, &["del", "first"])?;
+            let read: serde_json::Value = serde_json::from_str(&cluster.etcdctl(0, &["get", "first", "-w", "json"])?)?;
+            let revision = read["header"]["revision"].as_u64();
+            cluster.wait_status(0, "a snapshot", |status| status["store"]["newest_revision"].as_u64() == revision)?;
+            cluster.destroy(0)?;
+            cluster.serve_with(&small)?;
+            ensure!(cluster.etcdctl(0, &["alarm", "list"])?.trim().is_empty(), "the restored cluster has the alarm");
+            let disarmed = cluster.log(0)?.matches(ALARM_DISARMED).count();
+            ensure!(disarmed >= 1, "disarming the alarm was not logged");
+            ensure!(cluster.stop(0)?.success());
+            cluster.serve_with(&["--etcd-quota-bytes", "64MiB"])?;
+            cluster.etcdctl(0, &["put", "then", "1"])?;
+            let gate = base_log_gate()
+                .allow(ALARM_DISARMED, "the test provokes this error")
+                .allow("NoSpaceAlarm", "the test fills the quota")
+                .allow(
+                    "etcd quota is exhausted; delete keys or raise the quota",
+                    "live keys fill the quota, so compaction frees nothing",
+                );
+            cluster.finish(&gate)?;
+        }
+        Ok(())
+    }
+
+    /// S3, S21: the only surviving member waits, names the unreachable members and the remedy, and recovers when one
+    /// returns.
+    #[test]
+    fn sole_survivor_reports_the_lost_members_and_the_remedy() -> Result<()> {
+        let mut cluster = Cluster::bootstrap("alone", EtcdVersion::V3_6, 3)?;
+        cluster.wait_status(0, "a verified snapshot", |status| status["store"]["verified"] != 0)?;
+        cluster.kill(1)?;
+        cluster.kill(2)?;
+        let advised = |status: &serde_json::Value, parts: &[&str]| {
+            let lines = status["advice"].as_array().map(Vec::as_slice).unwrap_or_default();
+            let text: Vec<&str> = lines.iter().filter_map(serde_json::Value::as_str).collect();
+            parts.iter().all(|part| text.join("; ").contains(part))
+        };
+        let (one, two) = (cluster.address(1).to_string(), cluster.address(2).to_string());
+        let parts =
+            [one.as_str(), two.as_str(), "1 of 3 members are reachable", "at least 1 of", "`e2d recover` rebuilds"];
+        cluster.wait_status(0, "the advice to name the unreachable members", |status| advised(status, &parts))?;
+        let shown = cluster.wait_health(0, "unavailable: QuorumLost")?;
+        ensure!(shown.contains("\nadvice ") && shown.contains("\nNext: e2d recover "), "{shown}");
+        let status = cluster.status(0)?;
+        for peer in status["peers"].as_array().into_iter().flatten() {
+            let name = format!("member {} (http://", peer["name"].as_str().unwrap_or_default());
+            ensure!(advised(&status, &[&name]), "{name} is not in {}", status["advice"]);
+        }
+        let doctor = cluster.shell(0, &cluster.path(""), "e2d doctor")?;
+        let report = String::from_utf8(doctor.stdout)?;
+        ensure!(
+            doctor.status.code() == Some(1) && report.contains("FAIL  cluster: unavailable: QuorumLost"),
+            "{report}"
+        );
+        ensure!(
+            shown.lines().all(|line| line.len() <= 120 || line.contains("file://") || line.starts_with("  e2d ")),
+            "{shown}"
+        );
+        // Without --check, any reply from the daemon is a success.
+        ensure!(cluster.status(0)?["health"]["state"] == "unavailable");
+        cluster.start(1)?;
+        cluster.wait_status(0, "the cluster to recover", |status| {
+            status["serves"] == true && !advised(status, &["unreachable"])
+        })?;
+        cluster.finish(&base_log_gate())
+    }
 }

@@ -24,19 +24,6 @@ fn is_complete(status: &Value) -> bool {
     status["store"]["lag_revisions"] == 0
 }
 
-/// A follower restores the latest snapshot and its deltas while clients write, delete and compact, and the restored
-/// data matches the cluster. Other nodes report the result and how long the restore took. In a single-node cluster, the
-/// only member runs the drill.
-#[test]
-fn drills_pass_under_write_load() -> Result<()> {
-    run_drills_under_load(&[(EtcdVersion::V3_6, 3)])
-}
-
-#[test]
-fn drills_pass_on_older_etcd_versions() -> Result<()> {
-    run_drills_under_load(&[(EtcdVersion::V3_4, 1), (EtcdVersion::V3_5, 1)])
-}
-
 fn run_drills_under_load(clusters: &[(EtcdVersion, usize)]) -> Result<()> {
     for &(version, size) in clusters {
         let mut cluster = Cluster::new("drills", version, size)?;
@@ -90,31 +77,6 @@ fn run_drills_under_load(clusters: &[(EtcdVersion, usize)]) -> Result<()> {
         cluster.finish(&base_log_gate())?;
     }
     Ok(())
-}
-
-/// `e2d snapshot verify --drill` runs a drill whether the node is up or down. If the node is down, there is no cluster
-/// to compare with. The result of a drill that was compared with the cluster is recorded in the backup store.
-#[test]
-fn manual_drill_works_with_and_without_a_running_node() -> Result<()> {
-    let mut cluster = Cluster::new("manual-drill", EtcdVersion::V3_6, 1)?;
-    cluster.serve_with(&["--drill-interval", "0"])?;
-    cluster.etcdctl(0, &["put", "k", "v"])?;
-    cluster.wait_status(0, "the write to be backed up", |status| is_complete(status) && status["revision"] == 2)?;
-    let store = format!("file://{}/", cluster.path("store"));
-    let bin_dir = cluster.bin_dir().to_string();
-    let args = ["snapshot", "verify", "--drill", "--snapshot-url", &store, "--etcd-bin-dir", &bin_dir];
-    cluster.assert_prints(0, &args, &["reached revision 2 in ", "the restored data matches the cluster"])?;
-    let status = cluster.wait_status(0, "the daemon to report the drill's result", |status| drill_passed(status, 2))?;
-    ensure!(cluster.stop(0)?.success());
-    cluster.assert_prints(0, &args, &["not compared with a cluster: no local etcd is running"])?;
-    ensure!(!cluster.data_dir(0).join("e2d/drill").exists(), "a copy of the database is left");
-    let config = cluster.data_dir(0).with_extension("toml");
-    fs_err::write(&config, format!("snapshot-url = \"{store}\"\n"))?;
-    let down = cluster.run(0, &["status", "--output", "json", "--config", config.as_str()])?.stdout;
-    let down: Value = serde_json::from_slice(&down)?;
-    let drilled = |status: &Value| status["store"]["drill"]["archive"].clone();
-    ensure!(down["down"] == true && drilled(&down) == drilled(&status), "{down:#}");
-    cluster.finish(&base_log_gate())
 }
 
 /// Silent corruption of the member's database makes it differ from the intact backup. The drill fails, the status gives
@@ -190,4 +152,47 @@ fn interrupted_drill_leaves_no_database_copy() -> Result<()> {
     cluster.serve_with(&["--drill-interval", "0"])?;
     ensure!(!drill_dir.exists(), "a copy of the database is left");
     cluster.finish(&base_log_gate())
+}
+
+mod slow {
+    use super::*;
+
+    /// A follower restores the latest snapshot and its deltas while clients write, delete and compact, and the restored
+    /// data matches the cluster. Other nodes report the result and how long the restore took. In a single-node cluster, the
+    /// only member runs the drill.
+    #[test]
+    fn drills_pass_under_write_load() -> Result<()> {
+        run_drills_under_load(&[(EtcdVersion::V3_6, 3)])
+    }
+
+    #[test]
+    fn drills_pass_on_older_etcd_versions() -> Result<()> {
+        run_drills_under_load(&[(EtcdVersion::V3_4, 1), (EtcdVersion::V3_5, 1)])
+    }
+
+    /// `e2d snapshot verify --drill` runs a drill whether the node is up or down. If the node is down, there is no cluster
+    /// to compare with. The result of a drill that was compared with the cluster is recorded in the backup store.
+    #[test]
+    fn manual_drill_works_with_and_without_a_running_node() -> Result<()> {
+        let mut cluster = Cluster::new("manual-drill", EtcdVersion::V3_6, 1)?;
+        cluster.serve_with(&["--drill-interval", "0"])?;
+        cluster.etcdctl(0, &["put", "k", "v"])?;
+        cluster.wait_status(0, "the write to be backed up", |status| is_complete(status) && status["revision"] == 2)?;
+        let store = format!("file://{}/", cluster.path("store"));
+        let bin_dir = cluster.bin_dir().to_string();
+        let args = ["snapshot", "verify", "--drill", "--snapshot-url", &store, "--etcd-bin-dir", &bin_dir];
+        cluster.assert_prints(0, &args, &["reached revision 2 in ", "the restored data matches the cluster"])?;
+        let status =
+            cluster.wait_status(0, "the daemon to report the drill's result", |status| drill_passed(status, 2))?;
+        ensure!(cluster.stop(0)?.success());
+        cluster.assert_prints(0, &args, &["not compared with a cluster: no local etcd is running"])?;
+        ensure!(!cluster.data_dir(0).join("e2d/drill").exists(), "a copy of the database is left");
+        let config = cluster.data_dir(0).with_extension("toml");
+        fs_err::write(&config, format!("snapshot-url = \"{store}\"\n"))?;
+        let down = cluster.run(0, &["status", "--output", "json", "--config", config.as_str()])?.stdout;
+        let down: Value = serde_json::from_slice(&down)?;
+        let drilled = |status: &Value| status["store"]["drill"]["archive"].clone();
+        ensure!(down["down"] == true && drilled(&down) == drilled(&status), "{down:#}");
+        cluster.finish(&base_log_gate())
+    }
 }

@@ -179,48 +179,6 @@ fn systemd_gets_readiness_and_watchdog_notifications() -> Result<()> {
     cluster.finish(&base_log_gate())
 }
 
-/// S22: an etcd binary that is upgraded while e2d runs is started with the new version's flags. When that etcd exits,
-/// its data is not refused as too new.
-#[test]
-fn upgraded_etcd_binary_is_used_at_the_next_start() -> Result<()> {
-    let mut cluster = Cluster::new("upgraded", EtcdVersion::V3_5, 1)?;
-    cluster.use_empty_bin_dir()?;
-    ["etcd", "etcdutl"].iter().try_for_each(|name| cluster.install_binary(name, EtcdVersion::V3_5))?;
-    cluster.start_all()?;
-    cluster.install_binary("etcd", EtcdVersion::V3_6)?;
-    cluster.kill_daemon(0)?;
-    cluster.start_all()?;
-    let log = cluster.log(0)?;
-    ensure!(
-        log.contains(CONFIG_DRIFT)
-            && log.contains("3.5.")
-            && log.contains("is running but 3.6.")
-            && log.contains("is installed"),
-        "{log}"
-    );
-    for ordinal in ["first", "second"] {
-        let before = cluster.etcd_pid(0);
-        cluster.kill_etcd(0);
-        wait_until(WAIT_TIMEOUT, &format!("etcd to restart after the {ordinal} kill"), || {
-            Ok(cluster.etcd_pid(0).is_some_and(|pid| Some(pid) != before))
-        })?;
-        cluster.wait_serving(0)?;
-        let status = cluster.status(0)?;
-        ensure!(status["etcd_version"].as_str().is_some_and(|version| version.starts_with("3.6.")), "{status:#}");
-        // Once etcd logs the new cluster version, older etcd versions are refused on this data.
-        wait_for(WAIT_TIMEOUT, "the cluster's version to be raised", || -> Result<()> {
-            let log = fs_err::read_to_string(cluster.data_dir(0).join("e2d/etcd.log"))?;
-            ensure!(
-                log.contains("\"to\":\"3.6\"")
-                    || log.contains("enabled capabilities for version\",\"cluster-version\":\"3.6\""),
-                "etcd has not logged cluster version 3.6"
-            );
-            Ok(())
-        })?;
-    }
-    cluster.finish(&base_log_gate().allow(CONFIG_DRIFT, "the old etcd binary runs until its next restart"))
-}
-
 /// S4 S21: a running etcd is adopted without a restart. Flags that have changed are reported by name, and take effect
 /// at its next start.
 #[test]
@@ -244,4 +202,50 @@ fn adopted_etcd_reports_its_changed_flags() -> Result<()> {
     cluster.serve_with(&next)?;
     ensure!(cluster.etcd_pid(0) != pid && !advised(&cluster.status(0)?));
     cluster.finish(&base_log_gate().allow(CONFIG_DRIFT, "the test provokes this error"))
+}
+
+mod slow {
+    use super::*;
+
+    /// S22: an etcd binary that is upgraded while e2d runs is started with the new version's flags. When that etcd exits,
+    /// its data is not refused as too new.
+    #[test]
+    fn upgraded_etcd_binary_is_used_at_the_next_start() -> Result<()> {
+        let mut cluster = Cluster::new("upgraded", EtcdVersion::V3_5, 1)?;
+        cluster.use_empty_bin_dir()?;
+        ["etcd", "etcdutl"].iter().try_for_each(|name| cluster.install_binary(name, EtcdVersion::V3_5))?;
+        cluster.start_all()?;
+        cluster.install_binary("etcd", EtcdVersion::V3_6)?;
+        cluster.kill_daemon(0)?;
+        cluster.start_all()?;
+        let log = cluster.log(0)?;
+        ensure!(
+            log.contains(CONFIG_DRIFT)
+                && log.contains("3.5.")
+                && log.contains("is running but 3.6.")
+                && log.contains("is installed"),
+            "{log}"
+        );
+        for ordinal in ["first", "second"] {
+            let before = cluster.etcd_pid(0);
+            cluster.kill_etcd(0);
+            wait_until(WAIT_TIMEOUT, &format!("etcd to restart after the {ordinal} kill"), || {
+                Ok(cluster.etcd_pid(0).is_some_and(|pid| Some(pid) != before))
+            })?;
+            cluster.wait_serving(0)?;
+            let status = cluster.status(0)?;
+            ensure!(status["etcd_version"].as_str().is_some_and(|version| version.starts_with("3.6.")), "{status:#}");
+            // Once etcd logs the new cluster version, older etcd versions are refused on this data.
+            wait_for(WAIT_TIMEOUT, "the cluster's version to be raised", || -> Result<()> {
+                let log = fs_err::read_to_string(cluster.data_dir(0).join("e2d/etcd.log"))?;
+                ensure!(
+                    log.contains("\"to\":\"3.6\"")
+                        || log.contains("enabled capabilities for version\",\"cluster-version\":\"3.6\""),
+                    "etcd has not logged cluster version 3.6"
+                );
+                Ok(())
+            })?;
+        }
+        cluster.finish(&base_log_gate().allow(CONFIG_DRIFT, "the old etcd binary runs until its next restart"))
+    }
 }

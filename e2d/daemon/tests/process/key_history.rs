@@ -159,29 +159,6 @@ fn transaction(random: &mut StdRng, lease: i64) -> Txn {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn history_matches_etcd_across_compactions_snapshots_and_a_restore() -> Result<()> {
-    let seed = std::env::var("PROPTEST_RNG_SEED").map_or(Ok(rand::random()), |seed| seed.parse())?;
-    println!("PROPTEST_RNG_SEED={seed}");
-    let (mut cluster, mut oracle, random) =
-        (start_encrypted("history")?, Oracle::default(), &mut StdRng::seed_from_u64(seed));
-    for _ in 0..2 {
-        oracle.write_randomly(&cluster, random, 200).await?;
-    }
-    let restored = oracle.states.keys().choose(random).context("no revision")?;
-    cluster.sh(0, &format!("e2d restore --cluster --yes --revision {restored}"))?;
-    cluster.wait_serving(0)?;
-    oracle.write_randomly(&cluster, random, 100).await?;
-    ensure!(cluster.stop(0)?.success());
-
-    oracle.check(&cluster, random)?;
-    fs_err::remove_dir_all(cluster.path("store/segments/packs"))?;
-    oracle.check(&cluster, random)?;
-    let table = cluster.sh(0, "e2d keys log k --prefix --values")?;
-    ensure!(table.contains(r"k\x1b[2J") && !table.replace('\n', "").contains(char::is_control));
-    cluster.finish(&base_log_gate().allow("quarantined etcd data", "a restore quarantines the data"))
-}
-
-#[tokio::test(flavor = "multi_thread")]
 async fn a_point_that_the_backups_lack_is_refused_with_the_nearest_one() -> Result<()> {
     let cluster = start_encrypted("history-gaps")?;
     for revision in 2..=5 {
@@ -214,4 +191,31 @@ async fn a_point_that_the_backups_lack_is_refused_with_the_nearest_one() -> Resu
         refused("e2d keys log /app/a/key --revision 2", "`--revision 4`")?;
     }
     cluster.finish(&base_log_gate())
+}
+
+mod slow {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn history_matches_etcd_across_compactions_snapshots_and_a_restore() -> Result<()> {
+        let seed = std::env::var("PROPTEST_RNG_SEED").map_or(Ok(rand::random()), |seed| seed.parse())?;
+        println!("PROPTEST_RNG_SEED={seed}");
+        let (mut cluster, mut oracle, random) =
+            (start_encrypted("history")?, Oracle::default(), &mut StdRng::seed_from_u64(seed));
+        for _ in 0..2 {
+            oracle.write_randomly(&cluster, random, 200).await?;
+        }
+        let restored = oracle.states.keys().choose(random).context("no revision")?;
+        cluster.sh(0, &format!("e2d restore --cluster --yes --revision {restored}"))?;
+        cluster.wait_serving(0)?;
+        oracle.write_randomly(&cluster, random, 100).await?;
+        ensure!(cluster.stop(0)?.success());
+
+        oracle.check(&cluster, random)?;
+        fs_err::remove_dir_all(cluster.path("store/segments/packs"))?;
+        oracle.check(&cluster, random)?;
+        let table = cluster.sh(0, "e2d keys log k --prefix --values")?;
+        ensure!(table.contains(r"k\x1b[2J") && !table.replace('\n', "").contains(char::is_control));
+        cluster.finish(&base_log_gate().allow("quarantined etcd data", "a restore quarantines the data"))
+    }
 }

@@ -3,7 +3,7 @@
 mod slow;
 
 use crate::fixture::{Cluster, WAIT_TIMEOUT, base_log_gate};
-use crate::replicas::{put, set_key};
+use crate::replicas::put;
 use anyhow::{Result, bail, ensure};
 use e2d_testkit::{EtcdVersion, LogGate, wait_for_text};
 
@@ -119,24 +119,6 @@ fn a_stop_that_cannot_back_up_names_the_revisions() -> Result<()> {
     let is_report = |line: &str| ["ERROR", "WritesNotBackedUp", "5 to 6"].iter().all(|part| line.contains(part));
     ensure!(log.lines().any(is_report), "{log}");
     cluster.finish(&allowing(&["WritesNotBackedUp", "FinalDeltaFailed"]))
-}
-
-#[test]
-fn deltas_get_a_new_data_key_when_theirs_is_lost() -> Result<()> {
-    let mut cluster = Cluster::new("lost-key", EtcdVersion::V3_6, 1)?;
-    set_key(&mut cluster, "E2D_SNAPSHOT_KEY_FILE", "primary")?;
-    cluster.serve_with(&["--delta-interval=100ms"])?;
-    cluster.wait_first_snapshot(0)?;
-    cluster.wait_backed_up(0, put(&cluster, "k", "2")?)?;
-
-    cluster.sh(0, "rm store/keys/*/*/*")?;
-    cluster.wait_status(0, "the repair", |status| status["store"]["newest_revision"] == 2)?;
-    for value in ["3", "4"] {
-        cluster.wait_backed_up(0, put(&cluster, "k", value)?)?;
-    }
-
-    assert_eq!(restored_value(&mut cluster)?, "4");
-    cluster.finish(&allowing(&["BackupsIncomplete", "DeltaChainBroken"]))
 }
 
 #[test]

@@ -11,60 +11,6 @@ fn member_id<'a>(status: &'a Value, address: &str) -> Result<&'a str> {
     members.iter().find(here).and_then(|member| member["id"].as_str()).context("no such member")
 }
 
-/// S6, S21: a hold reaches every node and survives a restart of all of them. It blocks the removal of a dead member,
-/// but not etcd restarts or backups. After the release, the member is removed.
-#[test]
-fn hold_suspends_automatic_actions_and_survives_restarts() -> Result<()> {
-    let mut cluster = Cluster::new("hold", EtcdVersion::V3_6, 3)?;
-    let flags = ["--health-check-timeout", "2s", "--snapshot-interval", "1s"];
-    cluster.serve_with(&flags)?;
-    cluster.assert_prints(1, &["hold", "--reason", "network maintenance", "--for", "2h"], &["network maintenance"])?;
-    ensure!(cluster.run_ok(1, &["plan"])?.contains("nothing to do"), "a healthy cluster has planned actions");
-    let held = |status: &Value| status["hold"]["reason"] == "network maintenance";
-    for n in 0..3 {
-        cluster.wait_status(n, "the hold to arrive", held)?;
-    }
-    let shown = cluster.wait_health(0, "degraded: HoldActive")?;
-    ensure!(shown.contains("remaining: network maintenance"), "{shown}");
-    ensure!(shown.lines().last().is_some_and(|next| next.starts_with("Next: e2d release --data-dir=/")), "{shown}");
-    // The hold survives a restart, even when no peer is up to gossip it.
-    ensure!(cluster.stop(0)?.success());
-    ensure!(cluster.stop(1)?.success());
-    ensure!(cluster.stop(2)?.success());
-    cluster.start_with(2, &flags)?;
-    cluster.wait_status(2, "the hold to be loaded from disk", held)?;
-    cluster.start_with(0, &flags)?;
-    cluster.start_with(1, &flags)?;
-    (0..3).try_for_each(|n| cluster.wait_serving(n))?;
-    // A dead etcd is still restarted.
-    let pid = cluster.etcd_pid(0).context("etcd is not running")?;
-    cluster.kill_etcd(0);
-    cluster
-        .wait_status(0, "etcd to run again", |status| status["serves"] == true && cluster.etcd_pid(0) != Some(pid))?;
-    // The removal of a dead voter is planned, but waits for the release.
-    let leader = cluster.leader()?;
-    let dead = (leader + 1) % 3;
-    cluster.kill(dead)?;
-    let waits = |status: &Value| is_waiting(status, "HoldActive");
-    let leader = cluster.leader()?;
-    let status = cluster.wait_status(leader, "the removal to wait for the operator", waits)?;
-    ensure!(status["members"].as_array().map(Vec::len) == Some(3), "{status:#}");
-    ensure!(cluster.run_ok(leader, &["plan"])?.contains("HoldActive: "), "the plan does not mention the hold");
-    // Backups continue.
-    let taken = cluster.status(leader)?["store"]["verified"].as_i64();
-    cluster.etcdctl(leader, &["put", "while", "held"])?;
-    cluster.wait_status(leader, "a backup", |status| status["store"]["verified"].as_i64() > taken)?;
-    let other = (0..3).find(|n| *n != leader && *n != dead).context("no other live node")?;
-    let released = cluster.run_fix(other, "e2d release")?;
-    ensure!(released.contains("released"), "{released}");
-    cluster.wait_status(leader, "the removal", |status| status["members"].as_array().map(Vec::len) == Some(2))?;
-    ensure!(cluster.status(leader)?["hold"].is_null());
-    ensure!(cluster.run_ok(leader, &["release"])?.contains("no hold is active"));
-    let why = cluster.why(other, &[])?;
-    ensure!(why.contains("network maintenance") && why.contains("release the hold"), "{why}");
-    cluster.finish(&base_log_gate())
-}
-
 /// S4, S21: an operator may remove a member if neither gossip nor etcd sees it alive, and the cluster keeps quorum. The
 /// default is a dry run, and the decision log records the request.
 #[test]
@@ -152,26 +98,6 @@ fn step_down_transfers_leadership() -> Result<()> {
     cluster.finish(&base_log_gate())
 }
 
-/// S4 S21: `e2d defrag` defragments every member, the leader last and after a leadership transfer. Any node accepts the
-/// request, but it is refused while a member is down.
-#[test]
-fn defrag_covers_every_member_and_needs_all_members_up() -> Result<()> {
-    let mut cluster = Cluster::bootstrap("defrag", EtcdVersion::V3_6, 3)?;
-    let leader = cluster.leader()?;
-    let (output, progress) = cluster.outputs((leader + 1) % 3, &["defrag"])?;
-    ensure!((1..=3).all(|n| progress.contains(&format!("({n} of 3)"))), "{progress}");
-    ensure!(output.lines().count() == 3 && output.matches("database size").count() == 3, "{output}");
-    cluster.wait_status(leader, "the leader to become a follower", |status| status["role"] == "follower")?;
-    let why = cluster.why(leader, &[])?;
-    ensure!(why.matches("defragment member").count() == 3, "{why}");
-    let leader = cluster.leader()?;
-    let status = cluster.status(leader)?;
-    let live_id = member_id(&status, &cluster.address((leader + 1) % 3).to_string())?;
-    cluster.kill((leader + 2) % 3)?;
-    cluster.assert_fails(leader, 1, &["defrag", live_id], &["error: DefragBlocked: ", "is unreachable"])?;
-    cluster.finish(&base_log_gate())
-}
-
 /// `e2d env` lists the endpoints of all three members on any node, even if a member or the local daemon is down.
 #[test]
 fn env_lists_every_member() -> Result<()> {
@@ -221,4 +147,87 @@ fn single_node_refuses_removal_and_step_down() -> Result<()> {
         cluster.finish(&base_log_gate())?;
     }
     Ok(())
+}
+
+mod slow {
+    use super::*;
+
+    /// S6, S21: a hold reaches every node and survives a restart of all of them. It blocks the removal of a dead member,
+    /// but not etcd restarts or backups. After the release, the member is removed.
+    #[test]
+    fn hold_suspends_automatic_actions_and_survives_restarts() -> Result<()> {
+        let mut cluster = Cluster::new("hold", EtcdVersion::V3_6, 3)?;
+        let flags = ["--health-check-timeout", "2s", "--snapshot-interval", "1s"];
+        cluster.serve_with(&flags)?;
+        cluster.assert_prints(
+            1,
+            &["hold", "--reason", "network maintenance", "--for", "2h"],
+            &["network maintenance"],
+        )?;
+        ensure!(cluster.run_ok(1, &["plan"])?.contains("nothing to do"), "a healthy cluster has planned actions");
+        let held = |status: &Value| status["hold"]["reason"] == "network maintenance";
+        for n in 0..3 {
+            cluster.wait_status(n, "the hold to arrive", held)?;
+        }
+        let shown = cluster.wait_health(0, "degraded: HoldActive")?;
+        ensure!(shown.contains("remaining: network maintenance"), "{shown}");
+        ensure!(shown.lines().last().is_some_and(|next| next.starts_with("Next: e2d release --data-dir=/")), "{shown}");
+        // The hold survives a restart, even when no peer is up to gossip it.
+        ensure!(cluster.stop(0)?.success());
+        ensure!(cluster.stop(1)?.success());
+        ensure!(cluster.stop(2)?.success());
+        cluster.start_with(2, &flags)?;
+        cluster.wait_status(2, "the hold to be loaded from disk", held)?;
+        cluster.start_with(0, &flags)?;
+        cluster.start_with(1, &flags)?;
+        (0..3).try_for_each(|n| cluster.wait_serving(n))?;
+        // A dead etcd is still restarted.
+        let pid = cluster.etcd_pid(0).context("etcd is not running")?;
+        cluster.kill_etcd(0);
+        cluster.wait_status(0, "etcd to run again", |status| {
+            status["serves"] == true && cluster.etcd_pid(0) != Some(pid)
+        })?;
+        // The removal of a dead voter is planned, but waits for the release.
+        let leader = cluster.leader()?;
+        let dead = (leader + 1) % 3;
+        cluster.kill(dead)?;
+        let waits = |status: &Value| is_waiting(status, "HoldActive");
+        let leader = cluster.leader()?;
+        let status = cluster.wait_status(leader, "the removal to wait for the operator", waits)?;
+        ensure!(status["members"].as_array().map(Vec::len) == Some(3), "{status:#}");
+        ensure!(cluster.run_ok(leader, &["plan"])?.contains("HoldActive: "), "the plan does not mention the hold");
+        // Backups continue.
+        let taken = cluster.status(leader)?["store"]["verified"].as_i64();
+        cluster.etcdctl(leader, &["put", "while", "held"])?;
+        cluster.wait_status(leader, "a backup", |status| status["store"]["verified"].as_i64() > taken)?;
+        let other = (0..3).find(|n| *n != leader && *n != dead).context("no other live node")?;
+        let released = cluster.run_fix(other, "e2d release")?;
+        ensure!(released.contains("released"), "{released}");
+        cluster.wait_status(leader, "the removal", |status| status["members"].as_array().map(Vec::len) == Some(2))?;
+        ensure!(cluster.status(leader)?["hold"].is_null());
+        ensure!(cluster.run_ok(leader, &["release"])?.contains("no hold is active"));
+        let why = cluster.why(other, &[])?;
+        ensure!(why.contains("network maintenance") && why.contains("release the hold"), "{why}");
+        cluster.finish(&base_log_gate())
+    }
+
+    /// S4 S21: `e2d defrag` defragments every member, the leader last and after a leadership transfer. Any node accepts the
+    /// request, but it is refused while a member is down.
+    #[test]
+    fn defrag_covers_every_member_and_needs_all_members_up() -> Result<()> {
+        let mut cluster = Cluster::bootstrap("defrag", EtcdVersion::V3_6, 3)?;
+        let leader = cluster.leader()?;
+        let (output, progress) = cluster.outputs((leader + 1) % 3, &["defrag"])?;
+        ensure!((1..=3).all(|n| progress.contains(&format!("({n} of 3)"))), "{progress}");
+        ensure!(output.lines().count() == 3 && output.matches("database size").count() == 3, "{output}");
+        cluster.wait_status(leader, "the leader to become a follower", |status| status["role"] == "follower")?;
+        let why = cluster.why(leader, &[])?;
+        ensure!(why.matches("defragment member").count() == 3, "{why}");
+        let leader = cluster.leader()?;
+        let status = cluster.status(leader)?;
+        let live_id = member_id(&status, &cluster.address((leader + 1) % 3).to_string())?;
+        cluster.kill((leader + 2) % 3)?;
+        cluster.assert_fails(leader, 1, &["defrag", live_id], &["error: DefragBlocked: ", "is unreachable"])?;
+        cluster.finish(&base_log_gate())
+    }
 }

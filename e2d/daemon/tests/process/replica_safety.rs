@@ -108,23 +108,6 @@ fn nodes_with_other_backup_settings_are_reported() -> Result<()> {
 }
 
 #[test]
-fn an_emptied_replica_is_refilled_and_its_lag_follows_etcd() -> Result<()> {
-    let mut cluster = replicated("replica-emptied")?;
-    cluster.sh(0, "rm -r replica/*")?;
-    wait_replicated(&cluster, put(&cluster, "k", "second")?)?;
-    assert_eq!(in_replica(&cluster, "")?, "second");
-    ensure!(cluster.log(0)?.contains("ReplicaFailed"));
-
-    // No delta reaches the primary store within this interval, so the replica has all that the primary has.
-    cluster.stop(0)?;
-    cluster.serve_with(&["--delta-interval=1m", "--snapshot-replica-interval=1s"])?;
-    cluster.wait_status(0, "a snapshot", |status| status["store"]["newest_revision"] == 3)?;
-    put(&cluster, "k", "third")?;
-    cluster.wait_status(0, "lag", |status| status["store"]["replica"]["lag_seconds"].as_f64() > Some(4.0))?;
-    cluster.finish(&allowing(&["ReplicaFailed"]))
-}
-
-#[test]
 fn a_replica_refuses_a_copy_of_its_primary_until_it_is_moved() -> Result<()> {
     let mut cluster = replicated("replica-owner")?;
     cluster.destroy(0)?;
@@ -173,4 +156,25 @@ fn a_replica_follows_each_change_of_its_key() -> Result<()> {
     restart_and_write(&mut cluster, "replaced")?;
     assert_eq!(in_replica(&cluster, "--snapshot-key-file replacement.key")?, "replaced");
     cluster.finish(&allowing(&["ReplicaRefused", "SnapshotUnreadable"]))
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn an_emptied_replica_is_refilled_and_its_lag_follows_etcd() -> Result<()> {
+        let mut cluster = replicated("replica-emptied")?;
+        cluster.sh(0, "rm -r replica/*")?;
+        wait_replicated(&cluster, put(&cluster, "k", "second")?)?;
+        assert_eq!(in_replica(&cluster, "")?, "second");
+        ensure!(cluster.log(0)?.contains("ReplicaFailed"));
+
+        // No delta reaches the primary store within this interval, so the replica has all that the primary has.
+        cluster.stop(0)?;
+        cluster.serve_with(&["--delta-interval=1m", "--snapshot-replica-interval=1s"])?;
+        cluster.wait_status(0, "a snapshot", |status| status["store"]["newest_revision"] == 3)?;
+        put(&cluster, "k", "third")?;
+        cluster.wait_status(0, "lag", |status| status["store"]["replica"]["lag_seconds"].as_f64() > Some(4.0))?;
+        cluster.finish(&allowing(&["ReplicaFailed"]))
+    }
 }

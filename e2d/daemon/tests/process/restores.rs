@@ -13,47 +13,6 @@ use std::time::{Duration, Instant};
 /// How long the snapshot download takes: longer than Go e2d's one-minute timeout.
 const DOWNLOAD_TIME: Duration = Duration::from_secs(65);
 
-/// S2 S3: a slow snapshot download does not time out.
-#[tokio::test(flavor = "multi_thread")]
-async fn restore_may_take_longer_than_a_minute() -> Result<()> {
-    let mut cluster = Cluster::new("slow", EtcdVersion::V3_6, 1)?;
-    let proxy = cluster.use_s3_store()?;
-    cluster.start_all()?;
-    let endpoints = [format!("http://{}:2379", cluster.address(0))];
-    let mut client = Client::connect(&endpoints, None).await?;
-    let mut random = StdRng::seed_from_u64(1);
-    let mut noise = vec![0_u8; 1 << 20];
-    for key in ["a", "b", "c", "d"] {
-        random.fill(&mut noise[..]);
-        client.put(key, noise.clone(), None).await?;
-    }
-    cluster.run_ok(0, &["snapshot", "save"])?;
-    cluster.destroy(0)?;
-
-    let snapshots = cluster.path("store").join(SnapshotName::epoch_prefix(Epoch(1)));
-    let sizes = snapshots.read_dir_utf8()?.map(|entry| Ok(entry?.metadata()?.len())).collect::<Result<Vec<u64>>>()?;
-    let stored = sizes.into_iter().max().context("there is no snapshot")?;
-    let bytes_per_second = usize::try_from(stored / DOWNLOAD_TIME.as_secs())?;
-    proxy.set_handler(move |request| {
-        if request.uri().path().contains(".db.zst") {
-            ProxyAction::Throttle(bytes_per_second)
-        } else {
-            ProxyAction::Pass
-        }
-    });
-    let started = Instant::now();
-    cluster.start(0)?;
-    wait_for_json(DOWNLOAD_TIME + WAIT_TIMEOUT, "the restore to finish", || cluster.status(0), is_serving)?;
-    ensure!(started.elapsed() > DOWNLOAD_TIME, "the restore took only {:?}", started.elapsed());
-    cluster.wait_serving(0)?;
-    let last = Client::connect(&endpoints, None).await?.get("d", None).await?;
-    ensure!(last.kvs().first().context("the key was not restored")?.value() == noise, "the restored value differs");
-
-    // The shutdown uploads and verifies the epoch's first snapshot.
-    proxy.set_handler(|_| ProxyAction::Pass);
-    cluster.finish(&base_log_gate())
-}
-
 /// S9 S21: the cluster is restored to an earlier revision, after a dry run. It can then be restored to the later
 /// revision, because the old epoch's backups are kept.
 #[test]
@@ -111,4 +70,50 @@ fn restore_into_makes_a_copy_that_e2d_can_run() -> Result<()> {
     cluster.wait_backed_up(0, 2)?;
     has_key(&cluster)?;
     cluster.finish(&base_log_gate())
+}
+
+mod slow {
+    use super::*;
+
+    /// S2 S3: a slow snapshot download does not time out.
+    #[tokio::test(flavor = "multi_thread")]
+    async fn restore_may_take_longer_than_a_minute() -> Result<()> {
+        let mut cluster = Cluster::new("slow", EtcdVersion::V3_6, 1)?;
+        let proxy = cluster.use_s3_store()?;
+        cluster.start_all()?;
+        let endpoints = [format!("http://{}:2379", cluster.address(0))];
+        let mut client = Client::connect(&endpoints, None).await?;
+        let mut random = StdRng::seed_from_u64(1);
+        let mut noise = vec![0_u8; 1 << 20];
+        for key in ["a", "b", "c", "d"] {
+            random.fill(&mut noise[..]);
+            client.put(key, noise.clone(), None).await?;
+        }
+        cluster.run_ok(0, &["snapshot", "save"])?;
+        cluster.destroy(0)?;
+
+        let snapshots = cluster.path("store").join(SnapshotName::epoch_prefix(Epoch(1)));
+        let sizes =
+            snapshots.read_dir_utf8()?.map(|entry| Ok(entry?.metadata()?.len())).collect::<Result<Vec<u64>>>()?;
+        let stored = sizes.into_iter().max().context("there is no snapshot")?;
+        let bytes_per_second = usize::try_from(stored / DOWNLOAD_TIME.as_secs())?;
+        proxy.set_handler(move |request| {
+            if request.uri().path().contains(".db.zst") {
+                ProxyAction::Throttle(bytes_per_second)
+            } else {
+                ProxyAction::Pass
+            }
+        });
+        let started = Instant::now();
+        cluster.start(0)?;
+        wait_for_json(DOWNLOAD_TIME + WAIT_TIMEOUT, "the restore to finish", || cluster.status(0), is_serving)?;
+        ensure!(started.elapsed() > DOWNLOAD_TIME, "the restore took only {:?}", started.elapsed());
+        cluster.wait_serving(0)?;
+        let last = Client::connect(&endpoints, None).await?.get("d", None).await?;
+        ensure!(last.kvs().first().context("the key was not restored")?.value() == noise, "the restored value differs");
+
+        // The shutdown uploads and verifies the epoch's first snapshot.
+        proxy.set_handler(|_| ProxyAction::Pass);
+        cluster.finish(&base_log_gate())
+    }
 }

@@ -55,17 +55,21 @@ fn stop_takes_precedence_over_a_simultaneous_reexec() -> Result<()> {
     cluster.finish(&base_log_gate())
 }
 
-/// S13: a SIGTERM that arrives at any point during a re-exec is not lost.
-#[test]
-fn stop_during_a_reexec_is_not_lost() -> Result<()> {
-    let mut cluster = Cluster::new("within", EtcdVersion::V3_6, 1)?;
-    for milliseconds in [0, 1, 2, 3, 4, 6, 8, 12] {
-        cluster.start_all()?;
-        cluster.signal(0, Signal::USR2)?;
-        std::thread::sleep(Duration::from_millis(milliseconds));
-        cluster.signal(0, Signal::TERM)?;
-        let code = cluster.wait_exit(0)?;
-        ensure!(code == Some(0) && cluster.etcd_pid(0).is_none(), "after {milliseconds} ms: {code:?}");
+mod slow {
+    use super::*;
+
+    /// S13: a SIGTERM that arrives at any point during a re-exec is not lost.
+    #[test]
+    fn stop_during_a_reexec_is_not_lost() -> Result<()> {
+        let mut cluster = Cluster::new("within", EtcdVersion::V3_6, 1)?;
+        for milliseconds in [0, 1, 2, 3, 4, 6, 8, 12] {
+            cluster.start_all()?;
+            cluster.signal(0, Signal::USR2)?;
+            std::thread::sleep(Duration::from_millis(milliseconds));
+            cluster.signal(0, Signal::TERM)?;
+            let code = cluster.wait_exit(0)?;
+            ensure!(code == Some(0) && cluster.etcd_pid(0).is_none(), "after {milliseconds} ms: {code:?}");
+        }
+        cluster.finish(&base_log_gate())
     }
-    cluster.finish(&base_log_gate())
 }

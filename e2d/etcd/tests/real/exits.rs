@@ -16,7 +16,6 @@ on_each_version!(
     torn_wal_tail_is_reported_and_repaired_by_etcd,
     corrupt_wal_length_is_detected_even_if_etcd_misses_it,
     corrupt_database_exits_as_data_corrupt,
-    data_of_a_newer_etcd_is_detected,
 );
 
 async fn misconfigurations_have_distinct_exit_causes(binaries: Binaries) {
@@ -159,18 +158,24 @@ async fn corrupt_database_exits_as_data_corrupt(binaries: Binaries) {
     assert_eq!(get(&client, "k19").await.as_deref(), Some("v19"));
 }
 
-async fn data_of_a_newer_etcd_is_detected(binaries: Binaries) {
-    let newer = match binaries.minor {
-        Minor::V3_4 => Minor::V3_5,
-        Minor::V3_5 => Minor::V3_6,
-        Minor::V3_6 => Minor::V3_7,
-        // There is no newer version to test with.
-        Minor::V3_7 => return,
-    };
-    let mut node = stopped(&Binaries::of(newer).await).await;
-    assert!(!node.data().is_newer_than(node.program.version));
-    node.program = binaries.programs.etcd;
-    assert!(node.data().is_newer_than(node.program.version));
-    let exit = node.run_until_exit().await;
-    assert_eq!((exit.cause, exit.code), (Cause::NewerData, Some(1)), "{exit:?}");
+mod slow {
+    use super::*;
+
+    on_each_version!(data_of_a_newer_etcd_is_detected);
+
+    async fn data_of_a_newer_etcd_is_detected(binaries: Binaries) {
+        let newer = match binaries.minor {
+            Minor::V3_4 => Minor::V3_5,
+            Minor::V3_5 => Minor::V3_6,
+            Minor::V3_6 => Minor::V3_7,
+            // There is no newer version to test with.
+            Minor::V3_7 => return,
+        };
+        let mut node = stopped(&Binaries::of(newer).await).await;
+        assert!(!node.data().is_newer_than(node.program.version));
+        node.program = binaries.programs.etcd;
+        assert!(node.data().is_newer_than(node.program.version));
+        let exit = node.run_until_exit().await;
+        assert_eq!((exit.cause, exit.code), (Cause::NewerData, Some(1)), "{exit:?}");
+    }
 }

@@ -1,4 +1,4 @@
-//! End-to-end tests of e2d in the test cloud. CI runs `smoke`; `cargo xtask test --all` runs the rest.
+//! End-to-end tests of e2d in the test cloud. CI runs `smoke`; `cargo xtask test --suite cloud` runs them all.
 
 mod bucket_lifecycle;
 mod corruption;

@@ -1,4 +1,4 @@
-//! The scenarios that run in every CI job.
+//! The scenario that runs in every CI job.
 
 use crate::wait_terminated_by_hook;
 use anyhow::Result;
@@ -16,15 +16,5 @@ fn scale_to_zero_and_back_loses_nothing() -> Result<()> {
     cluster.cloud.set_capacity(GROUP, 3)?;
     cluster.check_nothing_lost()?;
     cluster.check_epoch(2)?;
-    cluster.finish()
-}
-
-#[test]
-fn killed_leader_is_replaced() -> Result<()> {
-    let mut cluster = Cluster::new("killed-leader")?;
-    let voters = cluster.bootstrap()?;
-    cluster.cloud.kill(&voters[..1])?;
-    cluster.check_nothing_lost()?;
-    cluster.check_epoch(1)?;
     cluster.finish()
 }

@@ -56,23 +56,6 @@ fn sigterm_that_bypasses_the_hook_loses_nothing() -> Result<()> {
 }
 
 #[test]
-fn two_killed_without_warning_lose_at_most_two_seconds_of_writes() -> Result<()> {
-    let mut cluster = Cluster::new("two-killed")?;
-    let voters = cluster.bootstrap()?;
-    // There must be more than two seconds of writes to lose.
-    cluster.wait_write(Instant::now() + Duration::from_secs(4))?;
-    cluster.cloud.kill(&voters[..2])?;
-    let killed = Instant::now();
-    cluster.wait_settled()?;
-    let lost = cluster.lost()?;
-    let recent =
-        lost.iter().all(|&acknowledged| acknowledged <= killed && killed - acknowledged <= Duration::from_secs(2));
-    ensure!(recent, "killed at {killed:?}, lost writes acknowledged at {lost:?}");
-    cluster.check_epoch(2)?;
-    cluster.allow_recovery().finish()
-}
-
-#[test]
 fn spot_interruption_loses_nothing() -> Result<()> {
     let mut cluster = Cluster::new("spot")?;
     cluster.bootstrap()?;
@@ -91,4 +74,35 @@ fn wait_drained(cluster: &Cluster, instance: &Instance) -> Result<()> {
     wait_for_text(TIMEOUT, "drained; waiting for the instance to shut down", || cluster.log(instance))?;
     ensure!(!cluster.serves(instance), "{} still serves", instance.id);
     Ok(())
+}
+
+#[test]
+fn killed_leader_is_replaced() -> Result<()> {
+    let mut cluster = Cluster::new("killed-leader")?;
+    let voters = cluster.bootstrap()?;
+    cluster.cloud.kill(&voters[..1])?;
+    cluster.check_nothing_lost()?;
+    cluster.check_epoch(1)?;
+    cluster.finish()
+}
+
+mod alone {
+    use super::*;
+
+    #[test]
+    fn two_killed_without_warning_lose_at_most_two_seconds_of_writes() -> Result<()> {
+        let mut cluster = Cluster::new("two-killed")?;
+        let voters = cluster.bootstrap()?;
+        // There must be more than two seconds of writes to lose.
+        cluster.wait_write(Instant::now() + Duration::from_secs(4))?;
+        cluster.cloud.kill(&voters[..2])?;
+        let killed = Instant::now();
+        cluster.wait_settled()?;
+        let lost = cluster.lost()?;
+        let recent =
+            lost.iter().all(|&acknowledged| acknowledged <= killed && killed - acknowledged <= Duration::from_secs(2));
+        ensure!(recent, "killed at {killed:?}, lost writes acknowledged at {lost:?}");
+        cluster.check_epoch(2)?;
+        cluster.allow_recovery().finish()
+    }
 }

@@ -119,26 +119,30 @@ fn wipe_and_restore(cluster: &mut Cluster, what: &str) -> Result<()> {
     cluster.wait_healthy(what).map(drop)
 }
 
-/// T4 S3 S9: three machines are stopped in quick succession under writes, and lose their disks. The deltas preserve
-/// every write, although snapshots are taken only hourly. After a power loss instead, only the last two seconds of
-/// writes may be lost.
-#[test]
-fn losing_all_machines_loses_at_most_two_seconds_of_writes() -> Result<()> {
-    let (mut cluster, _) = Setup::new("all_gone", 3).snapshot_interval("1h").bootstrap()?;
-    cluster.start_writing()?;
-    cluster.wait_for_delta()?;
-    cluster.sleep(Duration::from_secs(3));
-    cluster.stop_all(Duration::from_millis(400))?;
-    wipe_and_restore(&mut cluster, "after a graceful stop and a restore")?;
-    cluster.assert_no_loss("after a graceful stop and a restore")?;
+mod smoke {
+    use super::*;
 
-    cluster.wait_for_delta()?;
-    cluster.sleep(Duration::from_secs(3));
-    let before = cluster.latest_revision();
-    cluster.sleep(Duration::from_secs(2));
-    cluster.power_off_all()?;
-    wipe_and_restore(&mut cluster, "after a power loss and a restore")?;
-    cluster.assert_no_loss_up_to(before, "that were acknowledged two seconds before the power loss")?;
-    ensure!(cluster.header()?.1 > before, "the revision did not increase across the restore (S9)");
-    cluster.finish(&log_gate())
+    /// T4 S3 S9: three machines are stopped in quick succession under writes, and lose their disks. The deltas preserve
+    /// every write, although snapshots are taken only hourly. After a power loss instead, only the last two seconds of
+    /// writes may be lost.
+    #[test]
+    fn losing_all_machines_loses_at_most_two_seconds_of_writes() -> Result<()> {
+        let (mut cluster, _) = Setup::new("all_gone", 3).snapshot_interval("1h").bootstrap()?;
+        cluster.start_writing()?;
+        cluster.wait_for_delta()?;
+        cluster.sleep(Duration::from_secs(3));
+        cluster.stop_all(Duration::from_millis(400))?;
+        wipe_and_restore(&mut cluster, "after a graceful stop and a restore")?;
+        cluster.assert_no_loss("after a graceful stop and a restore")?;
+
+        cluster.wait_for_delta()?;
+        cluster.sleep(Duration::from_secs(3));
+        let before = cluster.latest_revision();
+        cluster.sleep(Duration::from_secs(2));
+        cluster.power_off_all()?;
+        wipe_and_restore(&mut cluster, "after a power loss and a restore")?;
+        cluster.assert_no_loss_up_to(before, "that were acknowledged two seconds before the power loss")?;
+        ensure!(cluster.header()?.1 > before, "the revision did not increase across the restore (S9)");
+        cluster.finish(&log_gate())
+    }
 }

@@ -93,61 +93,6 @@ fn unshared_store_directories_block_bootstrap() -> Result<()> {
     cluster.finish(&log_gate().allow("StoreNotShared", "the test provokes this error"))
 }
 
-/// S2 S21: a store that is missing, is a file, denies access, or has only a corrupt snapshot or lineage object does not
-/// count as empty. No cluster is bootstrapped, and each node reports why it waits. Bootstrap proceeds automatically
-/// once the store is usable.
-#[test]
-fn unusable_store_is_not_treated_as_empty() -> Result<()> {
-    let mut cluster = Setup::new("unusable_store", 3).build()?;
-    let store = cluster.dir().join("mnt/store");
-    cluster.set_store_dir(&store);
-    for n in cluster.all() {
-        cluster.set_wrapper(n, &ENFORCE_PERMISSIONS);
-    }
-    let all_wait = |cluster: &Cluster, code: &str, detail: &str| -> Result<()> {
-        cluster.all().try_for_each(|n| cluster.wait_for_reason_with(n, code, detail))?;
-        ensure!(cluster.logged_cluster_ids()?.is_empty(), "a node has started etcd");
-        for n in cluster.all() {
-            ensure!(!cluster.log(n)?.contains(BOOTSTRAP), "n{n} began a bootstrap");
-        }
-        Ok(())
-    };
-
-    cluster.start_all()?;
-    all_wait(&cluster, "StoreUnreachable", "mnt/store does not exist")?;
-
-    fs_err::create_dir(cluster.dir().join("mnt"))?;
-    fs_err::write(&store, "not a directory")?;
-    all_wait(&cluster, "StoreInvalid", "Not a directory")?;
-
-    fs_err::remove_file(&store)?;
-    fs_err::create_dir(&store)?;
-    set_mode(&store, 0o000)?;
-    all_wait(&cluster, "StoreAccessDenied", "")?;
-
-    // Fill the directory while it is moved away, so that no node sees it empty.
-    set_mode(&store, 0o700)?;
-    fs_err::rename(&store, store.with_extension("moved"))?;
-    all_wait(&cluster, "StoreUnreachable", "mnt/store does not exist")?;
-    let snapshot_dir = store.with_extension("moved").join("archives/00000000000000000001");
-    fs_err::create_dir_all(&snapshot_dir)?;
-    let name = format!("{:020}-{:032x}", 7, 7);
-    for extension in ["db.zst", "manifest", "check"] {
-        fs_err::write(snapshot_dir.join(format!("{name}.{extension}")), "damaged")?;
-    }
-    fs_err::rename(store.with_extension("moved"), &store)?;
-    all_wait(&cluster, "OrphanedBackups", "")?;
-
-    let lineage = store.join("lineage");
-    fs_err::write(&lineage, "no lineage at all")?;
-    fs_err::remove_dir_all(store.join("archives"))?;
-    all_wait(&cluster, "StoreInvalid", "lineage object")?;
-
-    fs_err::remove_file(lineage)?;
-    cluster.wait_healthy("once the store is usable")?;
-    cluster.finish(&log_gate())
-}
-
 /// S2 S21: the store is a network share that is not mounted. Its empty mount point does not count as an empty store,
 /// and bootstrap proceeds once the share is mounted.
 #[test]
@@ -196,4 +141,63 @@ fn restore_waits_for_a_missing_or_corrupt_store() -> Result<()> {
     let (after, _) = cluster.header()?;
     ensure!(after != id, "the restored cluster kept the old cluster ID");
     cluster.finish(&log_gate().allow("SnapshotDamaged", "every snapshot is damaged"))
+}
+
+mod smoke {
+    use super::*;
+
+    /// S2 S21: a store that is missing, is a file, denies access, or has only a corrupt snapshot or lineage object does not
+    /// count as empty. No cluster is bootstrapped, and each node reports why it waits. Bootstrap proceeds automatically
+    /// once the store is usable.
+    #[test]
+    fn unusable_store_is_not_treated_as_empty() -> Result<()> {
+        let mut cluster = Setup::new("unusable_store", 3).build()?;
+        let store = cluster.dir().join("mnt/store");
+        cluster.set_store_dir(&store);
+        for n in cluster.all() {
+            cluster.set_wrapper(n, &ENFORCE_PERMISSIONS);
+        }
+        let all_wait = |cluster: &Cluster, code: &str, detail: &str| -> Result<()> {
+            cluster.all().try_for_each(|n| cluster.wait_for_reason_with(n, code, detail))?;
+            ensure!(cluster.logged_cluster_ids()?.is_empty(), "a node has started etcd");
+            for n in cluster.all() {
+                ensure!(!cluster.log(n)?.contains(BOOTSTRAP), "n{n} began a bootstrap");
+            }
+            Ok(())
+        };
+
+        cluster.start_all()?;
+        all_wait(&cluster, "StoreUnreachable", "mnt/store does not exist")?;
+
+        fs_err::create_dir(cluster.dir().join("mnt"))?;
+        fs_err::write(&store, "not a directory")?;
+        all_wait(&cluster, "StoreInvalid", "Not a directory")?;
+
+        fs_err::remove_file(&store)?;
+        fs_err::create_dir(&store)?;
+        set_mode(&store, 0o000)?;
+        all_wait(&cluster, "StoreAccessDenied", "")?;
+
+        // Fill the directory while it is moved away, so that no node sees it empty.
+        set_mode(&store, 0o700)?;
+        fs_err::rename(&store, store.with_extension("moved"))?;
+        all_wait(&cluster, "StoreUnreachable", "mnt/store does not exist")?;
+        let snapshot_dir = store.with_extension("moved").join("archives/00000000000000000001");
+        fs_err::create_dir_all(&snapshot_dir)?;
+        let name = format!("{:020}-{:032x}", 7, 7);
+        for extension in ["db.zst", "manifest", "check"] {
+            fs_err::write(snapshot_dir.join(format!("{name}.{extension}")), "damaged")?;
+        }
+        fs_err::rename(store.with_extension("moved"), &store)?;
+        all_wait(&cluster, "OrphanedBackups", "")?;
+
+        let lineage = store.join("lineage");
+        fs_err::write(&lineage, "no lineage at all")?;
+        fs_err::remove_dir_all(store.join("archives"))?;
+        all_wait(&cluster, "StoreInvalid", "lineage object")?;
+
+        fs_err::remove_file(lineage)?;
+        cluster.wait_healthy("once the store is usable")?;
+        cluster.finish(&log_gate())
+    }
 }

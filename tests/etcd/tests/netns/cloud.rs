@@ -43,16 +43,6 @@ fn wait_for_voters(cluster: &Cluster, number: usize) -> Result<()> {
     })
 }
 
-/// S12: a machine that the cloud reports as terminated is removed long before `--health-check-timeout` expires.
-#[test]
-fn terminated_machine_is_removed_before_the_timeout() -> Result<()> {
-    let mut cluster = Setup::new("terminated", 3).health_check_timeout("1h").build()?;
-    start_with_cloud_program(&mut cluster, 1..=3, &[])?;
-    terminate(&mut cluster, 3)?;
-    wait_for_voters(&cluster, 2)?;
-    cluster.finish(&log_gate())
-}
-
 /// S3 S12: two of three machines are terminated under writes, and replaced at other addresses. The cloud's report is
 /// sufficient evidence, so quorum is recovered without an operator, and no write that the survivor has is lost.
 #[test]
@@ -72,4 +62,18 @@ fn quorum_is_recovered_after_a_majority_is_terminated() -> Result<()> {
     cluster.wait_serving("with new machines")?;
     cluster.assert_no_loss("although the surviving disk had them")?;
     cluster.finish(&log_gate())
+}
+
+mod smoke {
+    use super::*;
+
+    /// S12: a machine that the cloud reports as terminated is removed long before `--health-check-timeout` expires.
+    #[test]
+    fn terminated_machine_is_removed_before_the_timeout() -> Result<()> {
+        let mut cluster = Setup::new("terminated", 3).health_check_timeout("1h").build()?;
+        start_with_cloud_program(&mut cluster, 1..=3, &[])?;
+        terminate(&mut cluster, 3)?;
+        wait_for_voters(&cluster, 2)?;
+        cluster.finish(&log_gate())
+    }
 }

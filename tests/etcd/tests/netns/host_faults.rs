@@ -9,63 +9,6 @@ use e2d_tests_etcd::{CertificateFault, Cluster, ENFORCE_PERMISSIONS, Setup, WAIT
 use jiff::SignedDuration;
 use std::time::Duration;
 
-/// S22: if the etcd binary is missing, not executable or unsupported, `e2d run` exits with 78 and reports what to
-/// install.
-#[test]
-fn unusable_etcd_binary_is_refused() -> Result<()> {
-    let mut cluster = Setup::new("wrong_etcd", 1).build()?;
-    let bin_dir = cluster.dir().join("bin");
-    let etcd = bin_dir.join("etcd");
-    fs_err::create_dir(&bin_dir)?;
-    cluster.set_etcd_dir(1, &bin_dir);
-    assert_start_refused(&mut cluster, "EtcdBinaryUnusable", "etcd not found in")?;
-    fs_err::write(&etcd, "#!/bin/sh\necho etcd Version: 2.3.8\n")?;
-    assert_start_refused(&mut cluster, "EtcdBinaryUnusable", "is not executable")?;
-    set_mode(&etcd, 0o755)?;
-    assert_start_refused(&mut cluster, "EtcdBinaryUnusable", "unsupported version; install etcd 3.4 to 3.7")?;
-    fs_err::write(&etcd, "#!/bin/sh\nexit 3\n")?;
-    assert_start_refused(&mut cluster, "EtcdBinaryUnusable", "unsupported version; install etcd 3.4 to 3.7")?;
-    ensure!(!cluster.data_dir(1).join("member").exists(), "etcd's member directory was created");
-    cluster.finish(&LogGate::new())
-}
-
-/// S18 S22: e2d exits with 78 before starting etcd if a certificate is missing, expired, signed by another or an
-/// expired CA, valid only for clients, or does not match its key. It also exits if the peer certificate has another
-/// machine's SAN. A server certificate with another SAN only causes a warning, because clients may use that name.
-#[test]
-fn invalid_certificates_are_refused() -> Result<()> {
-    let mut cluster = Setup::new("wrong_certificates", 1).with_tls().spares(1).build()?;
-    cluster.use_untrusted_ca(2)?;
-    for file in ["peer", "server"] {
-        for (fault, why) in [
-            (CertificateFault::Missing, "does not exist"),
-            (CertificateFault::Expired, "expired"),
-            (CertificateFault::ExpiredCa, "ca.crt expired"),
-            (CertificateFault::OtherCa, "fails verification against the CA"),
-            (CertificateFault::ClientOnly, "extended key usage"),
-            (CertificateFault::KeyMismatch, "does not match certificate"),
-        ] {
-            cluster.set_certificate_fault(file, fault)?;
-            assert_start_refused(&mut cluster, "CertificateInvalid", why)?;
-        }
-        cluster.set_certificate_fault(file, CertificateFault::OtherHost)?;
-        if file == "peer" {
-            assert_start_refused(&mut cluster, "CertificateInvalid", "not valid for name")?;
-        }
-        cluster.set_certificate_fault(file, CertificateFault::Valid)?;
-    }
-    ensure!(!cluster.data_dir(1).join("member").exists(), "etcd's member directory was created");
-    cluster.set_certificate_fault("server", CertificateFault::OtherHost)?;
-    let warning = "certificate has no SAN for this node's IP address";
-    cluster.start(1)?;
-    wait_for_text(WAIT_TIMEOUT, warning, || cluster.log(1))?;
-    cluster.ensure_off(1)?;
-    cluster.set_certificate_fault("server", CertificateFault::Valid)?;
-    cluster.start(1)?;
-    cluster.wait_healthy("with valid certificates")?;
-    cluster.finish(&log_gate().allow(warning, "the server certificate has another machine's SAN"))
-}
-
 /// S13 S22: if the clock is earlier than the certificates' validity, as it may be just after boot, e2d exits with 75 so
 /// that it is restarted until the clock is set.
 #[test]
@@ -380,4 +323,65 @@ fn a_clock_that_jumps_by_a_day_changes_nothing() -> Result<()> {
         ensure!(!log.contains("\"act\":\"remove"), "n{n} removed a member");
     }
     cluster.finish(&log_gate())
+}
+
+mod smoke {
+    use super::*;
+
+    /// S22: if the etcd binary is missing, not executable or unsupported, `e2d run` exits with 78 and reports what to
+    /// install.
+    #[test]
+    fn unusable_etcd_binary_is_refused() -> Result<()> {
+        let mut cluster = Setup::new("wrong_etcd", 1).build()?;
+        let bin_dir = cluster.dir().join("bin");
+        let etcd = bin_dir.join("etcd");
+        fs_err::create_dir(&bin_dir)?;
+        cluster.set_etcd_dir(1, &bin_dir);
+        assert_start_refused(&mut cluster, "EtcdBinaryUnusable", "etcd not found in")?;
+        fs_err::write(&etcd, "#!/bin/sh\necho etcd Version: 2.3.8\n")?;
+        assert_start_refused(&mut cluster, "EtcdBinaryUnusable", "is not executable")?;
+        set_mode(&etcd, 0o755)?;
+        assert_start_refused(&mut cluster, "EtcdBinaryUnusable", "unsupported version; install etcd 3.4 to 3.7")?;
+        fs_err::write(&etcd, "#!/bin/sh\nexit 3\n")?;
+        assert_start_refused(&mut cluster, "EtcdBinaryUnusable", "unsupported version; install etcd 3.4 to 3.7")?;
+        ensure!(!cluster.data_dir(1).join("member").exists(), "etcd's member directory was created");
+        cluster.finish(&LogGate::new())
+    }
+
+    /// S18 S22: e2d exits with 78 before starting etcd if a certificate is missing, expired, signed by another or an
+    /// expired CA, valid only for clients, or does not match its key. It also exits if the peer certificate has another
+    /// machine's SAN. A server certificate with another SAN only causes a warning, because clients may use that name.
+    #[test]
+    fn invalid_certificates_are_refused() -> Result<()> {
+        let mut cluster = Setup::new("wrong_certificates", 1).with_tls().spares(1).build()?;
+        cluster.use_untrusted_ca(2)?;
+        for file in ["peer", "server"] {
+            for (fault, why) in [
+                (CertificateFault::Missing, "does not exist"),
+                (CertificateFault::Expired, "expired"),
+                (CertificateFault::ExpiredCa, "ca.crt expired"),
+                (CertificateFault::OtherCa, "fails verification against the CA"),
+                (CertificateFault::ClientOnly, "extended key usage"),
+                (CertificateFault::KeyMismatch, "does not match certificate"),
+            ] {
+                cluster.set_certificate_fault(file, fault)?;
+                assert_start_refused(&mut cluster, "CertificateInvalid", why)?;
+            }
+            cluster.set_certificate_fault(file, CertificateFault::OtherHost)?;
+            if file == "peer" {
+                assert_start_refused(&mut cluster, "CertificateInvalid", "not valid for name")?;
+            }
+            cluster.set_certificate_fault(file, CertificateFault::Valid)?;
+        }
+        ensure!(!cluster.data_dir(1).join("member").exists(), "etcd's member directory was created");
+        cluster.set_certificate_fault("server", CertificateFault::OtherHost)?;
+        let warning = "certificate has no SAN for this node's IP address";
+        cluster.start(1)?;
+        wait_for_text(WAIT_TIMEOUT, warning, || cluster.log(1))?;
+        cluster.ensure_off(1)?;
+        cluster.set_certificate_fault("server", CertificateFault::Valid)?;
+        cluster.start(1)?;
+        cluster.wait_healthy("with valid certificates")?;
+        cluster.finish(&log_gate().allow(warning, "the server certificate has another machine's SAN"))
+    }
 }

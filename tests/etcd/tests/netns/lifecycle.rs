@@ -6,28 +6,6 @@ use e2d_testkit::wait_for;
 use e2d_tests_etcd::{Cluster, Setup, Store, WAIT_TIMEOUT};
 use std::time::Duration;
 
-/// S3 S17: etcd keeps running when its e2d is killed. The next e2d adopts the running server, and restarts it when it
-/// dies.
-#[test]
-fn etcd_outlives_its_e2d() -> Result<()> {
-    let (mut cluster, members) = Setup::new("e2d_dies", 3).bootstrap()?;
-    cluster.start_writing()?;
-    let leader = cluster.leader()?;
-    let etcd = cluster.etcd_pid(leader)?;
-    cluster.e2d(leader)?.kill()?;
-    cluster.wait_serving("while the leader's e2d is dead")?;
-    ensure!(cluster.etcd_pid(leader)? == etcd, "the leader's etcd did not outlive its e2d");
-
-    cluster.start(leader)?;
-    cluster.wait_status(leader, "the new e2d to adopt the running etcd", |status| status["serves"] == true)?;
-    ensure!(cluster.etcd_pid(leader)? == etcd, "the new e2d has started another etcd");
-    cluster.kill_etcd(leader)?;
-    wait_for(WAIT_TIMEOUT, "etcd to be restarted", || cluster.etcd_pid(leader).map(drop))?;
-    cluster.wait_same_members(&members, "after e2d and etcd were killed")?;
-    cluster.assert_no_loss("after e2d and etcd were killed")?;
-    cluster.finish(&log_gate())
-}
-
 /// S3 S4: on SIGTERM, a leader transfers leadership, stops its etcd gracefully and exits with 0. It restarts with the
 /// same member ID.
 #[test]
@@ -160,4 +138,30 @@ fn follower_takes_over_from_a_leader_without_e2d_after_a_hold() -> Result<()> {
     cluster.start(leader)?;
     cluster.wait_same_members(&members, "after the takeover")?;
     cluster.finish(&log_gate().allow("HoldActive", "the test starts a hold"))
+}
+
+mod smoke {
+    use super::*;
+
+    /// S3 S17: etcd keeps running when its e2d is killed. The next e2d adopts the running server, and restarts it when it
+    /// dies.
+    #[test]
+    fn etcd_outlives_its_e2d() -> Result<()> {
+        let (mut cluster, members) = Setup::new("e2d_dies", 3).bootstrap()?;
+        cluster.start_writing()?;
+        let leader = cluster.leader()?;
+        let etcd = cluster.etcd_pid(leader)?;
+        cluster.e2d(leader)?.kill()?;
+        cluster.wait_serving("while the leader's e2d is dead")?;
+        ensure!(cluster.etcd_pid(leader)? == etcd, "the leader's etcd did not outlive its e2d");
+
+        cluster.start(leader)?;
+        cluster.wait_status(leader, "the new e2d to adopt the running etcd", |status| status["serves"] == true)?;
+        ensure!(cluster.etcd_pid(leader)? == etcd, "the new e2d has started another etcd");
+        cluster.kill_etcd(leader)?;
+        wait_for(WAIT_TIMEOUT, "etcd to be restarted", || cluster.etcd_pid(leader).map(drop))?;
+        cluster.wait_same_members(&members, "after e2d and etcd were killed")?;
+        cluster.assert_no_loss("after e2d and etcd were killed")?;
+        cluster.finish(&log_gate())
+    }
 }

@@ -47,14 +47,6 @@ fn three_nodes_form_heal_and_restore() -> Result<()> {
     Ok(())
 }
 
-/// Runs the bootstrap, power loss and restore scenario with TLS, on the oldest etcd version under test, which has the
-/// fewest flags. Peers, clients and the gated etcd during a restore all use TLS.
-#[test]
-fn three_nodes_with_tls_form_heal_and_restore() -> Result<()> {
-    let version = *EtcdVersion::covered()?.first().context("no etcd version is under test")?;
-    form_heal_and_restore(Setup::new("three_with_keys", 3).version(version).with_tls())
-}
-
 fn form_heal_and_restore(setup: Setup) -> Result<()> {
     let (mut cluster, initial) = setup.bootstrap()?;
     let (id, _) = cluster.header()?;
@@ -88,21 +80,6 @@ fn form_heal_and_restore(setup: Setup) -> Result<()> {
     ensure!(new_id != id, "the new epoch kept the old cluster ID");
     ensure!(after > revision, "the restored revision {after} is not above {revision}");
     cluster.assert_no_loss("although they were backed up")?;
-    cluster.finish(&log_gate())
-}
-
-/// S1 S2: two of three nodes do not bootstrap, and report what they wait for. The cluster forms when the third starts.
-#[test]
-fn two_of_three_wait_for_the_third() -> Result<()> {
-    let mut cluster = Setup::new("two_of_three", 3).build()?;
-    cluster.start(1)?;
-    cluster.start(2)?;
-    for n in [1, 2] {
-        cluster.wait_for_reason_with(n, "NotEnoughNodes", "2 of 3")?;
-    }
-    ensure!(cluster.write().is_err(), "two of three nodes formed a cluster");
-    cluster.start(3)?;
-    cluster.wait_healthy("after the third node started")?;
     cluster.finish(&log_gate())
 }
 
@@ -149,4 +126,31 @@ fn backup_does_not_replace_a_lone_survivors_newer_data() -> Result<()> {
     cluster.assert_no_loss("with a majority of disks intact")?;
     ensure!(cluster.lineage()?["epoch"] == 1, "another epoch was claimed: {}", cluster.lineage()?);
     cluster.finish(&log_gate())
+}
+
+mod smoke {
+    use super::*;
+
+    /// Runs the bootstrap, power loss and restore scenario with TLS, on the oldest etcd version under test, which has the
+    /// fewest flags. Peers, clients and the gated etcd during a restore all use TLS.
+    #[test]
+    fn three_nodes_with_tls_form_heal_and_restore() -> Result<()> {
+        let version = *EtcdVersion::covered()?.first().context("no etcd version is under test")?;
+        form_heal_and_restore(Setup::new("three_with_keys", 3).version(version).with_tls())
+    }
+
+    /// S1 S2: two of three nodes do not bootstrap, and report what they wait for. The cluster forms when the third starts.
+    #[test]
+    fn two_of_three_wait_for_the_third() -> Result<()> {
+        let mut cluster = Setup::new("two_of_three", 3).build()?;
+        cluster.start(1)?;
+        cluster.start(2)?;
+        for n in [1, 2] {
+            cluster.wait_for_reason_with(n, "NotEnoughNodes", "2 of 3")?;
+        }
+        ensure!(cluster.write().is_err(), "two of three nodes formed a cluster");
+        cluster.start(3)?;
+        cluster.wait_healthy("after the third node started")?;
+        cluster.finish(&log_gate())
+    }
 }

@@ -9,25 +9,6 @@ fn read(path: &str) -> Result<String> {
     Ok(fs_err::read_to_string(repository_path(path))?)
 }
 
-#[test]
-fn every_alert_has_a_runbook_a_test_and_documentation() -> Result<()> {
-    let rules = read("deploy/prometheus/e2d.rules.yml")?;
-    let alerts: Vec<&str> = rules.split("- alert: ").skip(1).collect();
-    ensure!(!alerts.is_empty(), "no alerts found");
-    for alert in alerts {
-        let name = alert.lines().next().context("an alert has no name")?;
-        let link = alert.lines().find_map(|line| line.trim().strip_prefix("runbook_url: "));
-        let link = link.with_context(|| format!("{name} has no runbook_url"))?;
-        let (page, anchor) = link.split_once('#').unwrap_or((link, ""));
-        let page = read(page)?.to_lowercase().replace(' ', "-");
-        ensure!(anchor.is_empty() || page.contains(&format!("#-{anchor}\n")), "{name}: no heading for {link}");
-        for file in ["deploy/prometheus/e2d.rules.test.yml", "docs/e2d/monitoring.md"] {
-            ensure!(read(file)?.contains(name), "{name} is missing from {file}");
-        }
-    }
-    Ok(())
-}
-
 mod slow {
     use super::prometheus::{Prometheus, promtool};
     use super::{read, repository_path};
@@ -96,5 +77,28 @@ mod slow {
         let supervisor_rules = rules.split("- name: e2d-agent").next().unwrap_or_default();
         let tokens = supervisor_rules.split([' ', '\n', '(', ')', '[']);
         tokens.filter(|token| token.starts_with("e2d_") && *token != "e2d_database_full_seconds")
+    }
+}
+
+mod smoke {
+    use super::*;
+
+    #[test]
+    fn every_alert_has_a_runbook_a_test_and_documentation() -> Result<()> {
+        let rules = read("deploy/prometheus/e2d.rules.yml")?;
+        let alerts: Vec<&str> = rules.split("- alert: ").skip(1).collect();
+        ensure!(!alerts.is_empty(), "no alerts found");
+        for alert in alerts {
+            let name = alert.lines().next().context("an alert has no name")?;
+            let link = alert.lines().find_map(|line| line.trim().strip_prefix("runbook_url: "));
+            let link = link.with_context(|| format!("{name} has no runbook_url"))?;
+            let (page, anchor) = link.split_once('#').unwrap_or((link, ""));
+            let page = read(page)?.to_lowercase().replace(' ', "-");
+            ensure!(anchor.is_empty() || page.contains(&format!("#-{anchor}\n")), "{name}: no heading for {link}");
+            for file in ["deploy/prometheus/e2d.rules.test.yml", "docs/e2d/monitoring.md"] {
+                ensure!(read(file)?.contains(name), "{name} is missing from {file}");
+            }
+        }
+        Ok(())
     }
 }

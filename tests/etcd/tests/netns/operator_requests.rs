@@ -73,28 +73,6 @@ fn automatic_quorum_recovery_loses_no_writes() -> Result<()> {
     cluster.finish(&log_gate())
 }
 
-/// S3 S21: after two of three disks are lost, an operator follows the quorum loss runbook, and no write is lost.
-#[test]
-fn operator_recovers_from_quorum_loss() -> Result<()> {
-    let mut cluster = Setup::new("recovered", 3).snapshot_interval("1h").build()?;
-    lose_two_disks(&mut cluster)?;
-    cluster.wait_status_contains("`e2d recover` rebuilds")?;
-    // The new nodes give this advice before the survivor has noticed the loss, and the runbook's commands run on the
-    // survivor.
-    cluster.wait_for_reason(1, "QuorumLost")?;
-    ensure!(cluster.write().is_err(), "a write succeeded with one of three members");
-    let mut output = String::new();
-    for block in blocks(QUORUM_LOSS) {
-        output += &cluster.run_runbook(1, block, &[])?;
-    }
-    let expected = ["this node: ", ", term ", ", no data", "restorable to revision "];
-    ensure!(output.contains("are at the same revision") || output.contains("uses the more recent source"), "{output}");
-    ensure!(expected.iter().all(|part| output.contains(part)), "{output}");
-    cluster.wait_healthy("after a recovery")?;
-    cluster.assert_no_loss("although the surviving disk had them")?;
-    cluster.finish(&log_gate())
-}
-
 /// S3 S21: a cluster without a backup store recovers from quorum loss once its nodes are restarted with one.
 #[test]
 fn quorum_loss_without_a_store_is_recovered_after_adding_one() -> Result<()> {
@@ -148,4 +126,33 @@ fn point_in_time_restore_keeps_earlier_writes() -> Result<()> {
     cluster.assert_no_loss("from before the restore point")?;
     ensure!(cluster.header()?.1 > before, "the revision did not increase across the restore (S9)");
     cluster.finish(&log_gate())
+}
+
+mod smoke {
+    use super::*;
+
+    /// S3 S21: after two of three disks are lost, an operator follows the quorum loss runbook, and no write is lost.
+    #[test]
+    fn operator_recovers_from_quorum_loss() -> Result<()> {
+        let mut cluster = Setup::new("recovered", 3).snapshot_interval("1h").build()?;
+        lose_two_disks(&mut cluster)?;
+        cluster.wait_status_contains("`e2d recover` rebuilds")?;
+        // The new nodes give this advice before the survivor has noticed the loss, and the runbook's commands run on the
+        // survivor.
+        cluster.wait_for_reason(1, "QuorumLost")?;
+        ensure!(cluster.write().is_err(), "a write succeeded with one of three members");
+        let mut output = String::new();
+        for block in blocks(QUORUM_LOSS) {
+            output += &cluster.run_runbook(1, block, &[])?;
+        }
+        let expected = ["this node: ", ", term ", ", no data", "restorable to revision "];
+        ensure!(
+            output.contains("are at the same revision") || output.contains("uses the more recent source"),
+            "{output}"
+        );
+        ensure!(expected.iter().all(|part| output.contains(part)), "{output}");
+        cluster.wait_healthy("after a recovery")?;
+        cluster.assert_no_loss("although the surviving disk had them")?;
+        cluster.finish(&log_gate())
+    }
 }

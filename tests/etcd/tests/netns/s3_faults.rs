@@ -80,57 +80,61 @@ fn write_deltas_from_two_leaders(cluster: &mut Cluster) -> Result<()> {
     cluster.wait_healthy("after the frozen machine resumed").map(drop)
 }
 
-/// S1 S2 S3 S15 S17 T4: three machines whose clocks differ by two days back up to an S3 endpoint that is slow, drops
-/// connections before, during and after requests, returns spurious errors, truncates replies, or serves stale data. No
-/// second cluster is bootstrapped, etcd keeps serving, and deltas resume after each fault. When all machines are then
-/// lost, only the last two seconds of writes may be missing.
-#[test]
-fn unreliable_s3_connection_loses_no_backed_up_writes() -> Result<()> {
-    let mut cluster =
-        Setup::new("unreliable_s3", 3).store(Store::Bucket).health_check_timeout("30s").spares(2).build()?;
-    let empty = cluster.serve_bucket_copy(4)?;
-    serve_stale_empty_bucket(&mut cluster, empty.address())?;
-    cluster.enable_fake_clocks()?;
-    cluster.set_clock(1, 86_400)?;
-    cluster.set_clock(2, -86_400)?;
-    cluster.start_all()?;
-    let initial = cluster.wait_healthy("after bootstrap")?;
-    cluster.assert_single_cluster()?;
-    cluster.start_writing()?;
-    wait_for_deltas(&cluster, "after bootstrap")?;
+mod alone {
+    use super::*;
 
-    let stale = cluster.serve_bucket_copy(5)?;
-    for fault in [
-        ProxyAction::Delay(Duration::from_secs(1)),
-        ProxyAction::DropRequest,
-        ProxyAction::TruncateRequest,
-        ProxyAction::DropResponse,
-        ProxyAction::Reject(500),
-        ProxyAction::Reject(503),
-        ProxyAction::Reject(403),
-        ProxyAction::Reject(412),
-        ProxyAction::TruncateResponse(7),
-        ProxyAction::ForwardTo(stale.address()),
-    ] {
-        inject_faults(&mut cluster, std::slice::from_ref(&fault))?;
-        cluster.sleep(FAULT_DURATION);
-        cluster.wait_serving(&format!("with {fault:?}"))?;
-        cluster.s3_proxy()?.set_handler(|_| ProxyAction::Pass);
-        wait_for_deltas(&cluster, &format!("after {fault:?}"))?;
+    /// S1 S2 S3 S15 S17 T4: three machines whose clocks differ by two days back up to an S3 endpoint that is slow, drops
+    /// connections before, during and after requests, returns spurious errors, truncates replies, or serves stale data. No
+    /// second cluster is bootstrapped, etcd keeps serving, and deltas resume after each fault. When all machines are then
+    /// lost, only the last two seconds of writes may be missing.
+    #[test]
+    fn unreliable_s3_connection_loses_no_backed_up_writes() -> Result<()> {
+        let mut cluster =
+            Setup::new("unreliable_s3", 3).store(Store::Bucket).health_check_timeout("30s").spares(2).build()?;
+        let empty = cluster.serve_bucket_copy(4)?;
+        serve_stale_empty_bucket(&mut cluster, empty.address())?;
+        cluster.enable_fake_clocks()?;
+        cluster.set_clock(1, 86_400)?;
+        cluster.set_clock(2, -86_400)?;
+        cluster.start_all()?;
+        let initial = cluster.wait_healthy("after bootstrap")?;
+        cluster.assert_single_cluster()?;
+        cluster.start_writing()?;
+        wait_for_deltas(&cluster, "after bootstrap")?;
+
+        let stale = cluster.serve_bucket_copy(5)?;
+        for fault in [
+            ProxyAction::Delay(Duration::from_secs(1)),
+            ProxyAction::DropRequest,
+            ProxyAction::TruncateRequest,
+            ProxyAction::DropResponse,
+            ProxyAction::Reject(500),
+            ProxyAction::Reject(503),
+            ProxyAction::Reject(403),
+            ProxyAction::Reject(412),
+            ProxyAction::TruncateResponse(7),
+            ProxyAction::ForwardTo(stale.address()),
+        ] {
+            inject_faults(&mut cluster, std::slice::from_ref(&fault))?;
+            cluster.sleep(FAULT_DURATION);
+            cluster.wait_serving(&format!("with {fault:?}"))?;
+            cluster.s3_proxy()?.set_handler(|_| ProxyAction::Pass);
+            wait_for_deltas(&cluster, &format!("after {fault:?}"))?;
+        }
+        write_deltas_from_two_leaders(&mut cluster)?;
+        ensure!(
+            cluster.voters()? == initial && cluster.lineage()?["epoch"] == 1,
+            "the S3 faults changed the members or the epoch"
+        );
+
+        let before = cluster.latest_revision();
+        cluster.sleep(Duration::from_secs(2));
+        cluster.destroy_all()?;
+        serve_stale_empty_bucket(&mut cluster, empty.address())?;
+        cluster.start_all()?;
+        cluster.wait_all_replaced(&initial, "after all machines were lost")?;
+        cluster.assert_no_loss_up_to(before, "that were acknowledged two seconds before the power loss")?;
+        ensure!(cluster.header()?.1 > before, "the revision did not increase across the restore (S9)");
+        cluster.finish(&log_gate().allow("SnapshotUnreadable", "some nodes poll the store while it serves stale data"))
     }
-    write_deltas_from_two_leaders(&mut cluster)?;
-    ensure!(
-        cluster.voters()? == initial && cluster.lineage()?["epoch"] == 1,
-        "the S3 faults changed the members or the epoch"
-    );
-
-    let before = cluster.latest_revision();
-    cluster.sleep(Duration::from_secs(2));
-    cluster.destroy_all()?;
-    serve_stale_empty_bucket(&mut cluster, empty.address())?;
-    cluster.start_all()?;
-    cluster.wait_all_replaced(&initial, "after all machines were lost")?;
-    cluster.assert_no_loss_up_to(before, "that were acknowledged two seconds before the power loss")?;
-    ensure!(cluster.header()?.1 > before, "the revision did not increase across the restore (S9)");
-    cluster.finish(&log_gate().allow("SnapshotUnreadable", "some nodes poll the store while it serves stale data"))
 }

@@ -9,42 +9,6 @@ use std::time::Duration;
 /// How much e2d's resident memory may grow while it receives garbage, in kB.
 const MAX_GROWTH_KB: u64 = 32 * 1024;
 
-/// S18: with TLS, etcd requires a trusted certificate from both clients and peers. A node with no keys, or with another
-/// CA's, sees no gossip peers, and no member sees it.
-#[test]
-fn untrusted_node_cannot_join_gossip_or_reach_etcd() -> Result<()> {
-    let (mut cluster, members) = Setup::new("untrusted", 3).with_tls().spares(1).bootstrap()?;
-    let untrusted = 4;
-    for with_other_keys in [false, true] {
-        if with_other_keys {
-            cluster.use_untrusted_ca(untrusted)?;
-        }
-        cluster.start(untrusted)?;
-        cluster.wait_for_reason_with(untrusted, "NotEnoughNodes", "1 of 3")?;
-        cluster.sleep(Duration::from_secs(5));
-        cluster.wait_for_reason_with(untrusted, "NotEnoughNodes", "1 of 3")?;
-        for n in cluster.all() {
-            ensure!(alive_peers(&cluster, n)? == 2, "n{n} does not see exactly its two trusted peers");
-        }
-        ensure!(alive_peers(&cluster, untrusted)? == 0, "the untrusted node sees a peer");
-        cluster.ensure_off(untrusted)?;
-    }
-
-    let client = Some(("pki/n1/client.crt", "pki/n1/client.key"));
-    let peer = Some(("pki/n1/peer.crt", "pki/n1/peer.key"));
-    let untrusted_cert = Some(("pki-other/n1/peer.crt", "pki-other/n1/peer.key"));
-    for (port, trusted) in [(2379, client), (2380, peer)] {
-        ensure!(cluster.accepts_tls_client(1, port, trusted)?, "port {port} rejects a trusted certificate");
-        ensure!(!cluster.accepts_tls_client(1, port, None)?, "port {port} accepts a client without a certificate");
-        ensure!(
-            !cluster.accepts_tls_client(1, port, untrusted_cert)?,
-            "port {port} accepts a certificate from another CA"
-        );
-    }
-    cluster.wait_same_members(&members, "after the untrusted node ran")?;
-    cluster.finish(&log_gate())
-}
-
 /// S18: gossip over UDP and TCP is encrypted. Replaying it has no effect, either on the processes that received it or
 /// on restarted ones, so a powered-off node does not appear alive.
 #[test]
@@ -170,4 +134,44 @@ fn alive_peers(cluster: &Cluster, n: u8) -> Result<usize> {
     let status = wait_for(WAIT_TIMEOUT, "a status", || cluster.status(n))?;
     let peers = status["peers"].as_array().map(Vec::as_slice).unwrap_or_default();
     Ok(peers.iter().filter(|peer| peer["alive"] == true).count())
+}
+
+mod smoke {
+    use super::*;
+
+    /// S18: with TLS, etcd requires a trusted certificate from both clients and peers. A node with no keys, or with another
+    /// CA's, sees no gossip peers, and no member sees it.
+    #[test]
+    fn untrusted_node_cannot_join_gossip_or_reach_etcd() -> Result<()> {
+        let (mut cluster, members) = Setup::new("untrusted", 3).with_tls().spares(1).bootstrap()?;
+        let untrusted = 4;
+        for with_other_keys in [false, true] {
+            if with_other_keys {
+                cluster.use_untrusted_ca(untrusted)?;
+            }
+            cluster.start(untrusted)?;
+            cluster.wait_for_reason_with(untrusted, "NotEnoughNodes", "1 of 3")?;
+            cluster.sleep(Duration::from_secs(5));
+            cluster.wait_for_reason_with(untrusted, "NotEnoughNodes", "1 of 3")?;
+            for n in cluster.all() {
+                ensure!(alive_peers(&cluster, n)? == 2, "n{n} does not see exactly its two trusted peers");
+            }
+            ensure!(alive_peers(&cluster, untrusted)? == 0, "the untrusted node sees a peer");
+            cluster.ensure_off(untrusted)?;
+        }
+
+        let client = Some(("pki/n1/client.crt", "pki/n1/client.key"));
+        let peer = Some(("pki/n1/peer.crt", "pki/n1/peer.key"));
+        let untrusted_cert = Some(("pki-other/n1/peer.crt", "pki-other/n1/peer.key"));
+        for (port, trusted) in [(2379, client), (2380, peer)] {
+            ensure!(cluster.accepts_tls_client(1, port, trusted)?, "port {port} rejects a trusted certificate");
+            ensure!(!cluster.accepts_tls_client(1, port, None)?, "port {port} accepts a client without a certificate");
+            ensure!(
+                !cluster.accepts_tls_client(1, port, untrusted_cert)?,
+                "port {port} accepts a certificate from another CA"
+            );
+        }
+        cluster.wait_same_members(&members, "after the untrusted node ran")?;
+        cluster.finish(&log_gate())
+    }
 }

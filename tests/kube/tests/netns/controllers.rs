@@ -166,56 +166,6 @@ fn http_get(laptop: &Laptop, dir: &Utf8Path, request: &str, as_proxy: bool) -> R
     Ok(response)
 }
 
-/// S19: a Secret is encrypted in etcd, its value is not in the audit log, and anonymous clients can read only the
-/// health endpoint. After an undo of its deletion, it is encrypted again.
-#[test]
-fn secrets_are_encrypted_unlogged_and_need_authentication() -> Result<()> {
-    let laptop = Laptop::new("secrets")?.unprivileged()?;
-    laptop.up(1)?;
-    laptop.kubectl(&["create", "secret", "generic", "quiet", "--from-literal=word=abracadabra"])?;
-    let dir = laptop.state_dir().disk(1).join("etc/kubernetes");
-    let mut etcdctl = laptop.on_controller(1, "etcdctl")?;
-    etcdctl.args([
-        "--endpoints=https://127.0.0.1:2379",
-        "get",
-        "/registry/secrets/default/quiet",
-        "--print-value-only",
-    ]);
-    for (flag, file) in [("cacert", "etcd/pki/ca.crt"), ("cert", "etcd/pki/peer.crt"), ("key", "etcd/pki/peer.key")] {
-        etcdctl.arg(format!("--{flag}={}", dir.join(file)));
-    }
-    // The ciphertext is not UTF-8.
-    let value = etcdctl.output()?.stdout;
-    ensure!(value.starts_with(b"k8s:enc:secretbox:v1:key1:"), "{:?}", String::from_utf8_lossy(&value));
-
-    laptop.kubectl(&["get", "pods"])?;
-    let audit = laptop.state_dir().disk(1).join("var/log/kubernetes/apiserver.audit.log");
-    let audit = fs_err::read_to_string(audit)?;
-    ensure!(audit.contains("\"quiet\"") && !audit.contains("abracadabra") && !audit.contains("YWJyYWNhZGFicmE"));
-    // Reads of Pods are audited at the `Metadata` level.
-    let reads: Vec<&str> =
-        audit.lines().filter(|line| line.contains(r#""requestURI":"/api/v1/namespaces/default/pods"#)).collect();
-    ensure!(!reads.is_empty() && reads.iter().all(|line| line.contains(r#""level":"Metadata""#)), "{reads:?}");
-
-    for (path, status) in [("/readyz", "200 OK"), ("/api", "401"), ("/version", "401"), ("/api/v1/secrets", "401")] {
-        let response = http_get(&laptop, &dir, &format!("{path} HTTP/1.0"), false)?;
-        ensure!(response.starts_with(&format!("HTTP/1.0 {status}")), "{path}: {response}");
-    }
-    // The `X-Remote-*` headers are trusted only with the front proxy certificate.
-    let proxied = "/api/v1/secrets HTTP/1.0\r\nX-Remote-User: ada\r\nX-Remote-Group: system:masters";
-    for (as_proxy, status) in [(true, "200 OK"), (false, "401")] {
-        let response = http_get(&laptop, &dir, proxied, as_proxy)?;
-        ensure!(response.starts_with(&format!("HTTP/1.0 {status}")), "{response}");
-    }
-
-    crate::undo::a_secret_comes_back(&laptop, "quiet")?;
-    let restored = etcdctl.output()?.stdout;
-    ensure!(restored.starts_with(b"k8s:enc:secretbox:v1:key1:") && restored != value);
-
-    laptop.local(&["down"])?;
-    laptop.passed(&LogGate::new())
-}
-
 /// `addons` finds the local control plane with or without `KUBECONFIG`, and with the AWS cluster file from `init`.
 #[test]
 fn addons_apply_to_a_local_control_plane() -> Result<()> {
@@ -249,4 +199,60 @@ fn a_crash_loop_is_reported_with_its_cause() -> Result<()> {
         errors.lines().find(|line| line.starts_with("error: ComponentCrashLooping: ")).context(errors.clone())?;
     ensure!(error.contains("exit status: 1; ") && error.contains("unknown flag: --no-such-flag"), "{error}");
     laptop.passed(&LogGate::new())
+}
+
+mod smoke {
+    use super::*;
+
+    /// S19: a Secret is encrypted in etcd, its value is not in the audit log, and anonymous clients can read only the
+    /// health endpoint. After an undo of its deletion, it is encrypted again.
+    #[test]
+    fn secrets_are_encrypted_unlogged_and_need_authentication() -> Result<()> {
+        let laptop = Laptop::new("secrets")?.unprivileged()?;
+        laptop.up(1)?;
+        laptop.kubectl(&["create", "secret", "generic", "quiet", "--from-literal=word=abracadabra"])?;
+        let dir = laptop.state_dir().disk(1).join("etc/kubernetes");
+        let mut etcdctl = laptop.on_controller(1, "etcdctl")?;
+        etcdctl.args([
+            "--endpoints=https://127.0.0.1:2379",
+            "get",
+            "/registry/secrets/default/quiet",
+            "--print-value-only",
+        ]);
+        for (flag, file) in [("cacert", "etcd/pki/ca.crt"), ("cert", "etcd/pki/peer.crt"), ("key", "etcd/pki/peer.key")]
+        {
+            etcdctl.arg(format!("--{flag}={}", dir.join(file)));
+        }
+        // The ciphertext is not UTF-8.
+        let value = etcdctl.output()?.stdout;
+        ensure!(value.starts_with(b"k8s:enc:secretbox:v1:key1:"), "{:?}", String::from_utf8_lossy(&value));
+
+        laptop.kubectl(&["get", "pods"])?;
+        let audit = laptop.state_dir().disk(1).join("var/log/kubernetes/apiserver.audit.log");
+        let audit = fs_err::read_to_string(audit)?;
+        ensure!(audit.contains("\"quiet\"") && !audit.contains("abracadabra") && !audit.contains("YWJyYWNhZGFicmE"));
+        // Reads of Pods are audited at the `Metadata` level.
+        let reads: Vec<&str> =
+            audit.lines().filter(|line| line.contains(r#""requestURI":"/api/v1/namespaces/default/pods"#)).collect();
+        ensure!(!reads.is_empty() && reads.iter().all(|line| line.contains(r#""level":"Metadata""#)), "{reads:?}");
+
+        for (path, status) in [("/readyz", "200 OK"), ("/api", "401"), ("/version", "401"), ("/api/v1/secrets", "401")]
+        {
+            let response = http_get(&laptop, &dir, &format!("{path} HTTP/1.0"), false)?;
+            ensure!(response.starts_with(&format!("HTTP/1.0 {status}")), "{path}: {response}");
+        }
+        // The `X-Remote-*` headers are trusted only with the front proxy certificate.
+        let proxied = "/api/v1/secrets HTTP/1.0\r\nX-Remote-User: ada\r\nX-Remote-Group: system:masters";
+        for (as_proxy, status) in [(true, "200 OK"), (false, "401")] {
+            let response = http_get(&laptop, &dir, proxied, as_proxy)?;
+            ensure!(response.starts_with(&format!("HTTP/1.0 {status}")), "{response}");
+        }
+
+        crate::undo::a_secret_comes_back(&laptop, "quiet")?;
+        let restored = etcdctl.output()?.stdout;
+        ensure!(restored.starts_with(b"k8s:enc:secretbox:v1:key1:") && restored != value);
+
+        laptop.local(&["down"])?;
+        laptop.passed(&LogGate::new())
+    }
 }

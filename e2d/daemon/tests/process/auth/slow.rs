@@ -117,3 +117,25 @@ fn peer_certificate_authenticates_to_etcd() -> Result<()> {
     ensure!(etcdctl("client", &["get", "late"]).is_err_and(|error| error.to_string().contains("permission denied")));
     cluster.finish(&log_gate())
 }
+
+#[test]
+fn restore_and_import_keep_authentication() -> Result<()> {
+    let mut cluster = Cluster::new("auth", EtcdVersion::V3_6, 1)?;
+    let flag = start_with_auth(&mut cluster)?;
+    let (file, store) = (cluster.path("auth.db"), cluster.path("store"));
+    cluster.run_ok(0, &["snapshot", "save", file.as_str(), &flag])?;
+    cluster.destroy(0)?;
+    cluster.start_all()?;
+    assert_auth_enforced(&cluster, 0)?;
+
+    cluster.destroy(0)?;
+    fs_err::remove_dir_all(&store)?;
+    fs_err::create_dir(&store)?;
+    let import = ["snapshot", "import", file.as_str(), &format!("--snapshot-url=file://{store}/"), &flag];
+    ensure!(cluster.run_err(0, 1, &import[..4])?.contains("--etcd-password-file"));
+    cluster.run_ok(0, &import)?;
+    cluster.start_all()?;
+    assert_auth_enforced(&cluster, 0)?;
+    ensure!(!cluster.log(0)?.contains(PASSWORD));
+    cluster.finish(&log_gate())
+}

@@ -1,236 +1,27 @@
-//! Random damage to both stores of a running cluster (S23, S25). `E2D_TEST_SEED` selects other damage.
+//! Losses that take long to repair.
 
-use super::allowing;
-use crate::fixture::{Cluster, base_log_gate};
-use crate::replicas::{put, set_key, wait_replicated};
-use anyhow::{Context as _, Result, ensure};
-use e2d_aws::{AwsOptions, Bucket, S3Store};
-use e2d_backup::store::{Condition, DirectoryStore, Key, LIST_LIMIT, Prefix, RootPolicy, Store};
-use e2d_testkit::{EtcdVersion, Proxy, S3Server};
-use rand::rngs::StdRng;
-use rand::{RngExt as _, SeedableRng as _};
-use std::collections::BTreeMap;
-use std::sync::Arc;
-use std::time::{Duration, Instant};
-use tokio::runtime::Runtime;
+mod random_damage;
 
-/// How long the status must have been green for its claims to count.
-const GREEN_FOR: Duration = Duration::from_secs(90);
-const HEAL_TIMEOUT: Duration = Duration::from_mins(5);
-const ROUNDS: usize = 3;
-/// Enough deltas for a pack.
-const FIRST_DELTAS: usize = 260;
-/// The audit must find the damage alone. A drill that found it would keep the nodes degraded until its retry.
-const FLAGS: [&str; 2] = ["--delta-interval=100ms", "--drill-interval=0"];
-const STORES: [&str; 2] = ["primary", "replica"];
-
-type Objects = BTreeMap<Key, Vec<u8>>;
-
-struct Test {
-    cluster: Cluster,
-    /// In front of the S3 server, if the stores are on one.
-    proxy: Option<Proxy>,
-    runtime: Runtime,
-    rng: StdRng,
-    /// The revision of each acknowledged write, by key.
-    writes: BTreeMap<String, i64>,
-}
+use super::{allowing, restored_value};
+use crate::fixture::Cluster;
+use crate::replicas::{put, set_key};
+use anyhow::Result;
+use e2d_testkit::EtcdVersion;
 
 #[test]
-fn directory_stores_heal_from_random_damage() -> Result<()> {
-    Test::start("damage-directory", false)?.run()
-}
+fn deltas_get_a_new_data_key_when_theirs_is_lost() -> Result<()> {
+    let mut cluster = Cluster::new("lost-key", EtcdVersion::V3_6, 1)?;
+    set_key(&mut cluster, "E2D_SNAPSHOT_KEY_FILE", "primary")?;
+    cluster.serve_with(&["--delta-interval=100ms"])?;
+    cluster.wait_first_snapshot(0)?;
+    cluster.wait_backed_up(0, put(&cluster, "k", "2")?)?;
 
-#[test]
-fn s3_stores_heal_from_random_damage() -> Result<()> {
-    Test::start("damage-s3", true)?.run()
-}
-
-impl Test {
-    fn start(name: &str, is_s3: bool) -> Result<Self> {
-        let seed: u64 = std::env::var("E2D_TEST_SEED").map_or(Ok(0), |seed| seed.parse())?;
-        let rng = StdRng::seed_from_u64(2 * seed + u64::from(is_s3));
-        let mut cluster = Cluster::new(name, EtcdVersion::V3_6, 3)?;
-        let proxy = is_s3.then(|| cluster.use_s3_store()).transpose()?;
-        if !is_s3 {
-            cluster.sh(0, "mkdir store/primary store/replica")?;
-        }
-
-        let mut test = Self { cluster, proxy, runtime: Runtime::new()?, rng, writes: BTreeMap::new() };
-        let [primary, replica] = STORES.map(|name| test.store(name).map(|store| store.describe()));
-        test.cluster.set_store_url(&primary?);
-        test.cluster.set_env("E2D_SNAPSHOT_REPLICA_URL", &replica?);
-        set_key(&mut test.cluster, "E2D_SNAPSHOT_KEY_FILE", "primary")?;
-        set_key(&mut test.cluster, "E2D_SNAPSHOT_REPLICA_KEY_FILE", "replica")?;
-        test.cluster.serve_with(&FLAGS)?;
-        Ok(test)
+    cluster.sh(0, "rm store/keys/*/*/*")?;
+    cluster.wait_status(0, "the repair", |status| status["store"]["newest_revision"] == 2)?;
+    for value in ["3", "4"] {
+        cluster.wait_backed_up(0, put(&cluster, "k", value)?)?;
     }
 
-    fn run(mut self) -> Result<()> {
-        wait_replicated(&self.cluster, 1)?;
-        for round in 0..ROUNDS {
-            let earlier = STORES.map(|name| self.objects(name));
-            let revision = self.write(if round == 0 { FIRST_DELTAS } else { 20 })?;
-            wait_replicated(&self.cluster, revision)?;
-
-            for (name, earlier) in STORES.into_iter().zip(earlier) {
-                self.damage(name, &earlier?)?;
-            }
-            self.change_leader(round)?;
-
-            let is_busy = self.rng.random_bool(0.5);
-            let claims = self.wait_green(is_busy)?;
-            for (name, claimed) in STORES.into_iter().zip(claims) {
-                ensure!(claimed >= revision, "the {name} store has not healed: revision {claimed} of {revision}");
-                self.check_restore(name, claimed)?;
-            }
-
-            // The damage must not affect later backups either, as a lost data key would.
-            let revision = self.write(3)?;
-            wait_replicated(&self.cluster, revision)?;
-            STORES.into_iter().try_for_each(|name| self.check_restore(name, revision))?;
-        }
-
-        let expected = [
-            "BackupsIncomplete",
-            "ReplicaFailed",
-            "ReplicaRefused",
-            "SnapshotUnreadable",
-            "SnapshotDamaged",
-            "DeltaChainBroken",
-        ];
-        self.cluster.finish(&allowing(&expected))
-    }
-
-    fn store(&self, name: &str) -> Result<Arc<dyn Store>> {
-        let Some(proxy) = &self.proxy else {
-            return Ok(Arc::new(DirectoryStore::new(self.cluster.path("store").join(name), RootPolicy::MustExist)));
-        };
-        let key = Some((S3Server::KEY.to_owned(), S3Server::SECRET.into()));
-        let options = AwsOptions { endpoint: Some(proxy.endpoint()), key, session: None };
-        Ok(Arc::new(S3Store::new(Bucket::new(&format!("{}/{name}/", S3Server::BUCKET))?, options)))
-    }
-
-    fn objects(&self, name: &str) -> Result<Objects> {
-        let store = self.store(name)?;
-        self.runtime.block_on(async {
-            let page = store.list(&Prefix::new("")?, None, LIST_LIMIT).await?;
-            ensure!(!page.more, "too many objects");
-
-            let mut objects = Objects::new();
-            for entry in page.entries {
-                objects.extend(store.get(&entry.key, 1 << 24).await?.map(|object| (entry.key, object.bytes)));
-            }
-            Ok(objects)
-        })
-    }
-
-    /// Makes writes that each get their own delta, and returns the last revision.
-    fn write(&mut self, count: usize) -> Result<i64> {
-        let mut revision = 0;
-        for _ in 0..count {
-            let key = format!("w/{:05}", self.writes.len());
-            revision = put(&self.cluster, &key, "v")?;
-            self.writes.insert(key, revision);
-            std::thread::sleep(Duration::from_millis(120));
-        }
-        Ok(revision)
-    }
-
-    /// Rolls the whole store back, or deletes, truncates or rolls back a recent object of some kinds.
-    fn damage(&mut self, name: &str, earlier: &Objects) -> Result<()> {
-        let current = self.objects(name)?;
-        if self.rng.random_ratio(1, 6) {
-            let mut changed = current.iter().filter(|(key, bytes)| earlier.get(key) != Some(bytes));
-            return changed.try_for_each(|(key, _)| self.replace(name, key, earlier.get(key).map(Vec::as_slice)));
-        }
-
-        let mut kinds: BTreeMap<_, Vec<&Key>> = BTreeMap::new();
-        for key in current.keys() {
-            let kind = (key.as_str().split('/').next(), key.as_str().rsplit('.').next());
-            kinds.entry(kind).or_default().push(key);
-        }
-        for ((directory, _), keys) in kinds {
-            let (odds, recent) = if directory == Some("archives") { (0.25, 1) } else { (0.5, 5) };
-            let is_hit = self.rng.random_bool(odds);
-            let key = keys[keys.len() - 1 - self.rng.random_range(0..recent) % keys.len()];
-            let bytes = &current[key];
-            let replacement = match self.rng.random_range(0..4) {
-                0 => None,
-                1 => Some(&bytes[..0]),
-                2 => Some(&bytes[..bytes.len() / 2]),
-                _ => earlier.get(key).map(Vec::as_slice),
-            };
-            if is_hit {
-                self.replace(name, key, replacement)?;
-            }
-        }
-        Ok(())
-    }
-
-    #[expect(clippy::print_stderr, reason = "the output of a failed test must show the damage")]
-    fn replace(&self, name: &str, key: &Key, bytes: Option<&[u8]>) -> Result<()> {
-        eprintln!("{name}: {key} now has {:?} bytes", bytes.map(<[u8]>::len));
-        let store = self.store(name)?;
-        self.runtime.block_on(async {
-            let Some(bytes) = bytes else { return Ok(store.delete(key).await?) };
-            let stored = store.get(key, 1 << 24).await?.context("the object is gone")?;
-            Ok(store.put(key, bytes, Condition::Matches(stored.version)).await.map(drop)?)
-        })
-    }
-
-    /// Keeps the leader, moves leadership, or kills the leader's node, so that its knowledge of the uploads is lost.
-    fn change_leader(&mut self, round: usize) -> Result<()> {
-        let leader = self.cluster.leader()?;
-        match round % 3 {
-            0 => {}
-            1 => drop(self.cluster.run_ok(leader, &["step-down"])?),
-            _ => {
-                self.cluster.kill(leader)?;
-                self.cluster.start_with(leader, &FLAGS)?;
-            }
-        }
-        (0..3).try_for_each(|n| self.cluster.wait_serving(n))
-    }
-
-    /// Waits until all nodes have been healthy for [`GREEN_FOR`], and returns the highest revision that any of them
-    /// then claims for each store.
-    fn wait_green(&mut self, is_busy: bool) -> Result<[i64; 2]> {
-        let started = Instant::now();
-        let mut green_since = started;
-        loop {
-            std::thread::sleep(Duration::from_secs(2));
-            self.write(usize::from(is_busy))?;
-
-            let statuses = (0..3).map(|n| self.cluster.status(n)).collect::<Result<Vec<_>>>()?;
-            if let Some(status) = statuses.iter().find(|status| status["health"]["state"] != "healthy") {
-                ensure!(started.elapsed() < HEAL_TIMEOUT, "not healed: {status:#}");
-                green_since = Instant::now();
-            }
-            if green_since.elapsed() >= GREEN_FOR {
-                let highest = |field| statuses.iter().filter_map(|status| status.pointer(field)?.as_i64()).max();
-                return Ok(
-                    ["/store/reaches_revision", "/store/replica/revision"].map(|field| highest(field).unwrap_or(0))
-                );
-            }
-        }
-    }
-
-    /// Starts a new cluster from a store, and checks that it has every write up to the claimed revision.
-    fn check_restore(&self, name: &str, claimed: i64) -> Result<()> {
-        let mut restored = Cluster::new("damage-restored", EtcdVersion::V3_6, 1)?;
-        if let Some(proxy) = &self.proxy {
-            restored.set_env("AWS_ENDPOINT_URL", &proxy.endpoint());
-            restored.set_env("AWS_ACCESS_KEY_ID", S3Server::KEY);
-            restored.set_env("AWS_SECRET_ACCESS_KEY", S3Server::SECRET);
-        }
-        set_key(&mut restored, "E2D_RESTORE_FROM_KEY_FILE", name)?;
-        restored.serve_with(&["--restore-from", &self.store(name)?.describe()])?;
-
-        let keys = restored.etcdctl(0, &["get", "w/", "--prefix", "--keys-only"])?;
-        let lost: Vec<_> =
-            self.writes.iter().filter(|(key, revision)| **revision <= claimed && !keys.contains(*key)).collect();
-        ensure!(lost.is_empty(), "the {name} store claims revision {claimed}, but lacks {lost:?}");
-        restored.finish(&base_log_gate().allow("DeltaSkipped", "a damaged delta stays beside its replacement"))
-    }
+    assert_eq!(restored_value(&mut cluster)?, "4");
+    cluster.finish(&allowing(&["BackupsIncomplete", "DeltaChainBroken"]))
 }
