@@ -15,4 +15,5 @@ jobs:
     uses: ./.github/workflows/xtask.yml
     with:
       command: ci
-      cache: true
+      cargo-cache: true
+      parts-cache: ci

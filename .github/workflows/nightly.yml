@@ -9,19 +9,8 @@ permissions:
   contents: read
 
 jobs:
-  # No cache: these parts would evict CI's from the repository's 10 GB.
-  all-tests:
-    uses: ./.github/workflows/xtask.yml
-    with:
-      command: test --all
-      minutes: 360
-
-  # Packages both architectures as a release does, so that a tag is not the first to try.
-  platforms:
-    uses: ./.github/workflows/xtask.yml
-    with:
-      command: platforms
-      minutes: 300
+  suites:
+    uses: ./.github/workflows/suites.yml
 
   simulator:
     strategy:

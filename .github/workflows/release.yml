@@ -13,7 +13,7 @@ jobs:
   tag:
     uses: ./.github/workflows/xtask.yml
     with:
-      command: release "$GITHUB_REF_NAME" --check
+      command: release "$GITHUB_REF_NAME" --notes
       minutes: 30
 
   ci:
@@ -21,7 +21,12 @@ jobs:
     uses: ./.github/workflows/xtask.yml
     with:
       command: ci
-      cache: true
+      cargo-cache: true
+      parts-cache: ci
+
+  suites:
+    needs: tag
+    uses: ./.github/workflows/suites.yml
 
   # No cache, so that the artifacts contain nothing from other runs.
   package:
@@ -37,7 +42,7 @@ jobs:
 
   # Only this job can write. It uses the runner's own rustup, gh and skopeo, and compiles only xtask.
   publish:
-    needs: [ci, package]
+    needs: [ci, suites, package]
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     permissions:
@@ -50,7 +55,14 @@ jobs:
 
       - uses: actions/download-artifact@v8
         with:
+          pattern: "{amd64,arm64}"
           path: target/artifacts
+
+      - uses: actions/download-artifact@v8
+        with:
+          pattern: results-*
+          merge-multiple: true
+          path: ~/.cache/e2d/results
 
       # Compiles xtask before the token is in the environment.
       - run: cargo xtask parts gh skopeo

@@ -12,10 +12,18 @@ on:
         description: Timeout. GitHub stops a hosted job after 360.
         type: number
         default: 180
-      cache:
-        description: Reuses the parts and compiled dependencies of earlier runs.
+      cargo-cache:
+        description: Reuses the compiled dependencies of earlier runs.
         type: boolean
         default: false
+      parts-cache:
+        description: Reuses the parts of earlier runs that have this cache name.
+        type: string
+        default: ""
+      results:
+        description: Uploads the results of the suites under this name.
+        type: string
+        default: ""
       artifact:
         description: Uploads target/release/packages under this name.
         type: string
@@ -37,6 +45,11 @@ jobs:
         - /dev:/dev
         # Machines are overlays, whose upper directory cannot be on the container's overlay.
         - /tmp
+        # Toolchains of the runner's image, for the first step to delete.
+        - /usr/local/lib/android:/unused/android
+        - /usr/local/.ghcup:/unused/ghcup
+        - /usr/share/dotnet:/unused/dotnet
+        - /usr/share/swift:/unused/swift
     env:
       CARGO_INCREMENTAL: "0"
       CARGO_PROFILE_DEV_DEBUG: "false"
@@ -45,13 +58,18 @@ jobs:
       GIT_CONFIG_KEY_0: safe.directory
       GIT_CONFIG_VALUE_0: "*"
     steps:
+      # Some runners start with only 20 GB free.
+      - if: runner.environment == 'github-hosted'
+        run: find /unused -mindepth 2 -delete && df --human-readable .
+
       - uses: actions/checkout@v6
         with:
           # The upgrade tests build earlier releases.
           fetch-depth: 0
           persist-credentials: false
 
-      - uses: actions/setup-go@v6
+      - id: go
+        uses: actions/setup-go@v6
         with:
           go-version: "1.26"
           check-latest: true
@@ -62,14 +80,23 @@ jobs:
           micromamba-version: 2.9.0-0
           init-shell: none
 
-      - if: inputs.cache
+      - if: inputs.cargo-cache
         uses: actions/cache@v5
         with:
-          key: ${{ inputs.command }}-${{ hashFiles('Cargo.*', 'rust-toolchain.toml', 'tests/parts/**', 'xtask/src/parts/**') }}
+          key: cargo-${{ hashFiles('Cargo.*', 'rust-toolchain.toml') }}
           path: |
-            ~/.cache/e2d
             /usr/local/cargo/registry
             target/debug
+
+      # xtask rebuilds the parts that are stale, so an older cache is still of use.
+      - if: inputs.parts-cache != ''
+        uses: actions/cache@v5
+        with:
+          key: parts-${{ inputs.parts-cache }}-${{ steps.go.outputs.go-version }}-${{ hashFiles('tests/parts/**', 'xtask/src/parts/**') }}
+          restore-keys: parts-${{ inputs.parts-cache }}-
+          path: |
+            ~/.cache/e2d/parts
+            ~/.cache/e2d/tools
 
       # The image has no /etc/machine-id until systemd is installed.
       - run: cargo xtask parts systemd
@@ -78,6 +105,15 @@ jobs:
         env:
           # setup-go sets `local`, which fails if a part requires a newer Go.
           GOTOOLCHAIN: auto
+
+      - if: ${{ !cancelled() && inputs.results != '' }}
+        uses: actions/upload-artifact@v7
+        with:
+          name: ${{ inputs.results }}
+          path: ~/.cache/e2d/results
+          include-hidden-files: true
+          overwrite: true
+          retention-days: 14
 
       - if: inputs.artifact != ''
         uses: actions/upload-artifact@v7

@@ -12,6 +12,7 @@ mod markers;
 mod modules;
 mod python;
 mod sizes;
+mod test_paths;
 mod tiers;
 mod tree;
 mod workflows;
@@ -80,6 +81,7 @@ pub(crate) fn failures(workspace: &Workspace) -> Result<Vec<&'static str>> {
     record("guarantees", Ok(guarantees::check(&tree)));
     record("reason codes", codes::check(&tree));
     record("test tiers", Ok(tiers::check(&tree)));
+    record("test paths", Ok(test_paths::check(&tree)));
     record("shellcheck", linters::shellcheck(workspace, &tree));
     record("workflows", workflows::check(workspace, &tree));
     record("ruff", python::ruff(workspace, &tree));

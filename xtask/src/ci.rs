@@ -39,7 +39,7 @@ pub(crate) fn run(workspace: &Workspace) -> ExitCode {
             Ok(Tally::default())
         });
     });
-    step("test", &mut || test::tier(workspace, &test::Options::default()));
+    step("test", &mut || test::default_tier(workspace));
     step("sim", &mut || sim::run_seeds(workspace, SEEDS));
     for (name, time, passed) in times {
         out::data(&format!("{:4} {name:6} {:>5} s", if passed { "ok" } else { "FAIL" }, time.as_secs()));

@@ -1,9 +1,9 @@
 //! `cargo xtask e2e SUITE`: runs the end-to-end tests in `tests/SUITE` and the tests of the crate of that name.
 
+use crate::out;
 use crate::parts::{self, EtcdVersion, MINORS};
 use crate::test::{self, Selection, Versions};
 use crate::workspace::Workspace;
-use crate::{kernel, out, platforms};
 use anyhow::{Result, bail};
 use std::process::ExitCode;
 
@@ -19,7 +19,6 @@ pub(crate) fn run(workspace: &Workspace, suite: &str, all_versions: bool, all_mi
         if all_versions { Versions::ALL } else { Versions { etcd: Versions::DEFAULT.etcd, ..Versions::ALL } };
     let crates = [package, format!("e2d-{suite}")].into_iter().filter(|name| workspace.package(name).is_some());
     let selection = Selection::parse(&crates.map(|name| format!("--package={name}")).collect::<Vec<_>>())?;
-    let selection = platforms::exclude_from(kernel::exclude_from(selection));
     let mut tally = test::selected(workspace, selection.clone(), versions)?;
     for &fault_tests in versions.etcd.iter().filter(|version| **version != EtcdVersion::DEFAULT) {
         let mut long = selection.clone();

@@ -15,7 +15,6 @@ mod conformance;
 mod e2e;
 mod fix;
 mod fuzz;
-mod kernel;
 mod markdown;
 mod out;
 mod outdated;
@@ -25,6 +24,7 @@ mod platforms;
 mod program;
 mod release;
 mod sim;
+mod suites;
 mod tally;
 mod test;
 mod up;
@@ -81,8 +81,10 @@ enum Task {
     },
     /// Publishes the packages of both architectures as a GitHub release and as images.
     Release(release::Options),
-    /// Runs the default tier of tests, and reports what it left out.
+    /// Runs the default tier of tests, or named suites, and reports what it left out.
     Test(test::Options),
+    /// Shows which suites have passed on which build.
+    Suites(suites::report::Options),
     /// Runs linters and other static checks.
     Check,
     /// Checks the Rust dependencies for security advisories; downloads the database.
@@ -109,14 +111,14 @@ enum Task {
         #[arg(long, default_value_t = 60)]
         seconds: u32,
     },
-    /// Runs one end-to-end test suite.
+    /// Runs one directory of end-to-end tests, on more versions than the suites do.
     E2e {
         /// Name of a directory in `tests`, for example `etcd`.
         suite: String,
         /// Covers every version of etcd, not only the default one.
         #[arg(long)]
         all_versions: bool,
-        /// Covers the three newest minor versions of Kubernetes: half an hour of building the first time.
+        /// Covers every supported minor version of Kubernetes: half an hour of building the first time.
         #[arg(long)]
         all_minors: bool,
     },
@@ -153,6 +155,7 @@ fn run(task: Task) -> Result<ExitCode> {
         Task::Package { arch, binaries } => package::run(&workspace, arch, binaries.as_deref()),
         Task::Release(options) => release::run(&workspace, &options),
         Task::Test(options) => test::run(&workspace, &options),
+        Task::Suites(options) => suites::report::run(&workspace, &options),
         Task::Check => check::run(&workspace),
         Task::Advisories => advisories::run(&workspace),
         Task::Fix => fix::run(&workspace),
@@ -163,8 +166,8 @@ fn run(task: Task) -> Result<ExitCode> {
         Task::Fuzz { target, seconds } => fuzz::run(&workspace, &target, seconds),
         Task::E2e { suite, all_versions, all_minors } => e2e::run(&workspace, &suite, all_versions, all_minors),
         Task::Conformance(options) => conformance::run(&workspace, &options),
-        Task::Kernel => kernel::run(&workspace),
-        Task::Platforms => platforms::run(&workspace),
+        Task::Kernel => test::run(&workspace, &test::Options::suite(suites::KERNEL)),
+        Task::Platforms => test::run(&workspace, &test::Options::suite(suites::PLATFORMS)),
         Task::Bench(options) => bench::run(&workspace, &options),
         Task::Ci => Ok(ci::run(&workspace)),
     }

@@ -34,6 +34,7 @@ pub(crate) use base_layer::base_layer;
 pub(crate) use etcd::{bundled_etcd, bundled_etcd_module};
 pub(crate) use golang::{has_go, static_go_env};
 pub(crate) use kubernetes::{MINORS, install_conformance_for};
+pub(crate) use lock::Lock;
 pub(crate) use packaging::cached_output;
 pub(crate) use tools::{deny, nextest};
 

@@ -10,8 +10,9 @@ mod notes;
 
 use crate::out;
 use crate::program::read;
+use crate::suites::report::ensure_all_passed;
 use crate::workspace::Workspace;
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result, bail, ensure};
 use artifacts::Artifacts;
 use camino::{Utf8Path, Utf8PathBuf};
 use github::{GitHub, State};
@@ -21,8 +22,12 @@ use std::process::{Command, ExitCode};
 #[derive(clap::Args)]
 pub(crate) struct Options {
     /// Git tag: `v` and the workspace's version.
-    tag: String,
+    #[arg(required_unless_present_any = ["notes", "check"])]
+    tag: Option<String>,
     /// Only checks the tag and the changelog, and prints the release notes. The tag need not exist yet.
+    #[arg(long, conflicts_with_all = ["check", "dry_run"])]
+    notes: bool,
+    /// Also checks that every suite has passed on the commit's build.
     #[arg(long, conflicts_with = "dry_run")]
     check: bool,
     /// Also verifies the artifacts and lists what would be published, without using the network.
@@ -32,10 +37,10 @@ pub(crate) struct Options {
     #[arg(long, value_name = "DIR")]
     packages: Vec<Utf8PathBuf>,
     /// GitHub repository. Log in with `gh auth login`, or set `GH_TOKEN`.
-    #[arg(long, value_name = "OWNER/NAME", required_unless_present_any = ["check", "dry_run"])]
+    #[arg(long, value_name = "OWNER/NAME", required_unless_present_any = ["notes", "check", "dry_run"])]
     repository: Option<String>,
     /// Prefix of the images' names.
-    #[arg(long, value_name = "HOST/PATH", required_unless_present_any = ["check", "dry_run"])]
+    #[arg(long, value_name = "HOST/PATH", required_unless_present_any = ["notes", "check", "dry_run"])]
     registry: Option<String>,
     /// Logs in to the registry with the password in `REGISTRY_PASSWORD` [default: the existing login].
     #[arg(long, value_name = "NAME")]
@@ -43,12 +48,18 @@ pub(crate) struct Options {
 }
 
 pub(crate) fn run(workspace: &Workspace, options: &Options) -> Result<ExitCode> {
-    let tag = &options.tag;
     let version = &workspace.package("e2d").context("the workspace has no package e2d")?.version;
-    let changelog = fs_err::read_to_string(workspace.root.join("CHANGELOG.md"))?;
-    let notes = notes::for_tag(tag, version, &changelog)?;
+    let tag = &options.tag.clone().unwrap_or_else(|| format!("v{version}"));
     let commit = checked_out_commit(&workspace.root, tag)?;
-    if options.check {
+
+    let changelog = fs_err::read_to_string(workspace.root.join("CHANGELOG.md"))?;
+    let suites = if options.notes { Ok(()) } else { ensure_all_passed(workspace) };
+    let notes = match (notes::for_tag(tag, version, &changelog), suites) {
+        (Ok(notes), Ok(())) => notes,
+        (Err(error), Ok(())) | (Ok(_), Err(error)) => return Err(error),
+        (Err(notes), Err(suites)) => bail!("{notes:#}\nerror: {suites:#}"),
+    };
+    if options.notes || options.check {
         out::data(&notes);
         return Ok(ExitCode::SUCCESS);
     }

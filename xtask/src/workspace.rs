@@ -4,6 +4,7 @@ use crate::program::{self, cargo};
 use anyhow::{Context, Result};
 use camino::{Utf8Path, Utf8PathBuf};
 use serde::Deserialize;
+use std::process::Command;
 
 /// The workspace that this xtask was started in.
 #[derive(Debug)]
@@ -49,8 +50,16 @@ impl Workspace {
     pub(crate) fn find() -> Result<Self> {
         // Read the variable at run time, because checkouts that share a target directory may share one build of xtask.
         let manifest_dir = std::env::var("CARGO_MANIFEST_DIR").context("run this with `cargo xtask`")?;
-        let text =
-            program::read(cargo().args(["metadata", "--no-deps", "--format-version", "1"]).current_dir(manifest_dir))?;
+        Self::read(cargo().current_dir(manifest_dir))
+    }
+
+    /// Reads a frozen build, which always has its own target directory.
+    pub(crate) fn frozen_at(root: &Utf8Path) -> Result<Self> {
+        Self::read(cargo().current_dir(root).env("CARGO_TARGET_DIR", root.join("target")))
+    }
+
+    fn read(cargo: &mut Command) -> Result<Self> {
+        let text = program::read(cargo.args(["metadata", "--no-deps", "--format-version", "1"]))?;
         let metadata: Metadata = serde_json::from_str(&text).context("cannot parse the output of cargo metadata")?;
         Ok(Self {
             root: metadata.workspace_root,

@@ -1,17 +1,20 @@
-//! Checks the GitHub workflows: actionlint accepts them, and they use the pinned Rust.
+//! Checks the GitHub workflows: actionlint accepts them, they use the pinned Rust, and they run every suite.
 
 use super::tree::{SourceFile, Tree};
 use super::{Finding, run_tool};
 use crate::parts::{self, Part};
+use crate::suites::Suite;
 use crate::workspace::Workspace;
 use anyhow::Result;
 use std::process::Command;
+
+const SUITES_WORKFLOW: &str = ".github/workflows/suites.yml";
 
 pub(super) fn check(workspace: &Workspace, tree: &Tree) -> Result<Vec<Finding>> {
     let mut actionlint = Command::new(parts::install(workspace, Part::Actionlint)?.path);
     run_tool(actionlint.args(workflows(tree).map(|file| &file.path)).current_dir(&workspace.root))?;
 
-    Ok(outdated_images(tree))
+    Ok([outdated_images(tree), missing_suites(tree)].concat())
 }
 
 fn workflows(tree: &Tree) -> impl Iterator<Item = &SourceFile> {
@@ -33,6 +36,15 @@ fn outdated_images(tree: &Tree) -> Vec<Finding> {
     findings
 }
 
+/// Reports the suites that are not an item of the workflow's matrix.
+fn missing_suites(tree: &Tree) -> Vec<Finding> {
+    let workflow = tree.file(SUITES_WORKFLOW).map_or("", |file| &file.text);
+    let items: Vec<&str> = workflow.lines().filter_map(|line| line.trim().strip_prefix("- ")).collect();
+
+    let missing = Suite::all().filter(|suite| !items.contains(&suite.name));
+    missing.map(|suite| Finding::new(SUITES_WORKFLOW, format!("the matrix lacks suite {}", suite.name))).collect()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -47,5 +59,15 @@ mod tests {
 
         let locations: Vec<&str> = findings.iter().map(|finding| finding.location.as_str()).collect();
         assert_eq!(locations, [".github/workflows/old.yml"]);
+    }
+
+    #[test]
+    fn a_suite_outside_the_matrix_is_reported() {
+        let others = Suite::all().filter(|suite| suite.name != "undo");
+        let matrix: Vec<String> = others.map(|suite| format!("  - {}", suite.name)).collect();
+
+        let findings = missing_suites(&Tree::of(&[(SUITES_WORKFLOW, &matrix.join("\n"))]));
+
+        assert_eq!(findings, [Finding::new(SUITES_WORKFLOW, "the matrix lacks suite undo")]);
     }
 }

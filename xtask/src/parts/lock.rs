@@ -5,13 +5,13 @@ use camino::Utf8Path;
 use std::fs::{File, TryLockError};
 
 /// An exclusive lock on a directory. It is released on drop or when the process exits.
-pub(super) struct Lock {
+pub(crate) struct Lock {
     _file: File,
 }
 
 impl Lock {
     /// Creates the directory and locks it. If another process holds the lock, prints a note and waits.
-    pub(super) fn acquire(dir: &Utf8Path) -> Result<Self> {
+    pub(crate) fn acquire(dir: &Utf8Path) -> Result<Self> {
         fs_err::create_dir_all(dir)?;
         let path = dir.join(".lock");
         let file = fs_err::OpenOptions::new().create(true).append(true).open(&path)?.into_parts().0;

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 /// The tests of the workspace, and whether each is selected.
 #[derive(Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(super) struct Listing {
+pub(crate) struct Listing {
     /// By binary ID.
     rust_suites: BTreeMap<String, Suite>,
 }
@@ -46,6 +46,13 @@ impl Listing {
     pub(super) fn selected(&self) -> Vec<(&str, &str)> {
         let suites = self.rust_suites.iter();
         suites.flat_map(|(binary, suite)| suite.tests(None).map(move |name| (binary.as_str(), name))).collect()
+    }
+
+    /// The binary ID and name of each test, whether or not it is selected. nextest does not list the tests of a binary
+    /// that a filter excludes as a whole.
+    pub(crate) fn all(&self) -> Vec<(&str, &str)> {
+        let suites = self.rust_suites.iter();
+        suites.flat_map(|(binary, suite)| suite.testcases.keys().map(|name| (binary.as_str(), name.as_str()))).collect()
     }
 
     /// One line for each binary with tests that the default filter excludes.

@@ -44,9 +44,13 @@ impl Selection {
         Self::default()
     }
 
+    pub(crate) fn everything() -> Self {
+        Self { shared: vec!["--ignore-default-filter".into()], ..Self::default() }
+    }
+
     /// Selects from all tests, regardless of their tier.
     pub(crate) fn parse(arguments: &[String]) -> Result<Self> {
-        let mut selection = Self { shared: vec!["--ignore-default-filter".into()], ..Self::default() };
+        let mut selection = Self::everything();
         let (mut packages, mut expressions) = (Vec::new(), Vec::new());
         let mut arguments = arguments.iter().map(String::as_str);
         while let Some(argument) = arguments.next() {
@@ -74,17 +78,16 @@ impl Selection {
     }
 
     /// Keeps only the tests that also match one of `filters`.
-    pub(super) fn restrict_to_any(&mut self, filters: Vec<String>) {
+    pub(crate) fn restrict_to_any(&mut self, filters: Vec<String>) {
         self.alternatives = filters;
+    }
+
+    pub(super) fn names_targets(&self) -> bool {
+        self.shared.iter().any(|argument| TARGETS.contains(&split(argument).0))
     }
 
     pub(super) fn list_arguments(&self) -> Vec<String> {
         let mut arguments = Vec::new();
-        if !self.shared.iter().any(|argument| TARGETS.contains(&split(argument).0)) {
-            // By default cargo also builds the examples.
-            arguments.push("--tests".into());
-        }
-
         for alternative in &self.alternatives {
             let filters = [&self.filters[..], &[format!("({alternative})")]].concat();
             arguments.extend(["-E".into(), filters.join(" & ")]);
@@ -124,7 +127,7 @@ mod tests {
     fn packages_and_expressions_become_one_filter() {
         let arguments = parse("-p a --package=b -pc -E test(=x) quorum").unwrap().list_arguments();
         let filter = "(package(a) + package(b) + package(c)) & ((test(=x)))";
-        assert_eq!(arguments, ["--tests", "-E", filter, "--ignore-default-filter", "quorum"]);
+        assert_eq!(arguments, ["-E", filter, "--ignore-default-filter", "quorum"]);
         assert!(parse("quorum -p").is_err());
     }
 
@@ -132,7 +135,7 @@ mod tests {
     fn each_alternative_keeps_the_other_filters() {
         let mut selection = parse("-p a").unwrap();
         selection.restrict_to_any(vec!["x".into(), "y".into()]);
-        assert_eq!(selection.list_arguments()[1..5], ["-E", "(package(a)) & (x)", "-E", "(package(a)) & (y)"]);
+        assert_eq!(selection.list_arguments()[..4], ["-E", "(package(a)) & (x)", "-E", "(package(a)) & (y)"]);
     }
 
     #[test]

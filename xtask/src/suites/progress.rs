@@ -1,89 +1,71 @@
-//! Records each result of `cargo xtask test --all` as it arrives, so that `--resume` can complete an interrupted run.
+//! Logs the result of each test of a suite as it arrives, so that `--resume` can complete an interrupted run.
 //!
-//! A record belongs to one state of the source tree and one selection. A resumed run repeats no finished test, so a
-//! failure stays a failure.
+//! A resumed run repeats no finished test, so a failure stays a failure.
 
-use crate::program;
-use crate::tally::{Tally, without_colour};
-use crate::workspace::Workspace;
-use anyhow::{Context, Result, ensure};
-use camino::{Utf8Path, Utf8PathBuf};
+use crate::tally::without_colour;
+use anyhow::{Context, Result};
+use camino::Utf8Path;
 use std::collections::BTreeMap;
-use std::hash::{DefaultHasher, Hash, Hasher};
+use std::fs::File;
 use std::io::Write;
-use std::process::Command;
 
 /// A nextest binary ID and a test name.
 type Test = (String, String);
 
 pub(super) struct Progress {
-    file: fs_err::File,
+    /// The log, which is locked while the suite runs.
+    file: File,
     /// Whether each finished test passed.
     results: BTreeMap<Test, bool>,
     /// Whether nextest has received a signal. The tests that it then kills have not failed.
     is_interrupted: bool,
 }
 
-/// Returns the path of the record for the current sources and these nextest arguments.
-pub(super) fn path(workspace: &Workspace, arguments: &[String]) -> Result<Utf8PathBuf> {
-    let tree = tree_id(&workspace.root).context("cannot identify the sources under test")?;
-
-    let mut selection = DefaultHasher::new();
-    (arguments, std::env::var_os("E2D_TEST_BIN")).hash(&mut selection);
-    Ok(workspace.target.join(format!("test-progress/{tree}-{:016x}", selection.finish())))
-}
-
-/// Returns the ID of the git tree that committing all changes would create.
-fn tree_id(root: &Utf8Path) -> Result<String> {
-    let scratch = tempfile::tempdir()?;
-    let index = scratch.path().join("index");
-    let git = |arguments: &[&str]| {
-        program::read(Command::new("git").current_dir(root).env("GIT_INDEX_FILE", &index).args(arguments))
-    };
-
-    git(&["add", "--all"])?;
-    Ok(git(&["write-tree"])?.trim().to_owned())
-}
-
 impl Progress {
-    /// Starts an empty record.
-    pub(super) fn start(path: &Utf8Path) -> Result<Self> {
+    /// Opens or creates a log. Fails if another process has it open.
+    pub(super) fn open(path: &Utf8Path) -> Result<Self> {
         fs_err::create_dir_all(path.with_file_name(""))?;
-        Ok(Self { file: fs_err::File::create(path)?, results: BTreeMap::new(), is_interrupted: false })
-    }
-
-    /// Continues an existing record.
-    pub(super) fn resume(path: &Utf8Path) -> Result<Self> {
-        ensure!(path.exists(), "no run is recorded for these sources and arguments; start one without --resume");
-        let mut text = fs_err::read_to_string(path)?;
-        let file = fs_err::OpenOptions::new().append(true).open(path)?;
+        let (file, _) = fs_err::OpenOptions::new().create(true).append(true).open(path)?.into_parts();
+        file.try_lock().ok().context("another process is running this suite on this build")?;
 
         // A crash can leave half a line.
+        let mut text = fs_err::read_to_string(path)?;
         text.truncate(text.rfind('\n').map_or(0, |end| end + 1));
         file.set_len(text.len() as u64)?;
 
         Ok(Self { file, results: text.lines().filter_map(parse_result).collect(), is_interrupted: false })
     }
 
-    /// Records a line of nextest's output, if it is the result of one of the `selected` tests.
-    pub(super) fn observe(&mut self, line: &str, selected: &[(&str, &str)]) -> Result<()> {
+    pub(super) fn clear(&mut self) -> Result<()> {
+        self.results.clear();
+        Ok(self.file.set_len(0)?)
+    }
+
+    /// Logs a line of nextest's output if it is the first result of one of the `selected` tests, and returns whether
+    /// it was.
+    pub(super) fn observe(&mut self, line: &str, selected: &[(&str, &str)]) -> Result<bool> {
         let line = without_colour(line);
         let line = line.trim();
         self.is_interrupted |= line.starts_with("Cancelling due to") && !line.contains("failure");
 
-        let Some((test, passed)) = parse_result(line) else { return Ok(()) };
+        let Some((test, passed)) = parse_result(line) else { return Ok(false) };
         let is_new = selected.contains(&(&test.0, &test.1)) && !self.results.contains_key(&test);
         let was_killed = self.is_interrupted && !passed;
-        if is_new && !was_killed {
-            self.file.write_all(format!("{line}\n").as_bytes())?;
-            self.results.insert(test, passed);
+        if !is_new || was_killed {
+            return Ok(false);
         }
-        Ok(())
+
+        self.file.write_all(format!("{line}\n").as_bytes())?;
+        self.results.insert(test, passed);
+        Ok(true)
     }
 
-    pub(super) fn tally(&self) -> Tally {
-        let failed = self.failures().len() as u64;
-        Tally { passed: self.results.len() as u64 - failed, failed }
+    pub(super) fn is_interrupted(&self) -> bool {
+        self.is_interrupted
+    }
+
+    pub(super) fn passed(&self) -> u64 {
+        self.results.values().filter(|passed| **passed).count() as u64
     }
 
     pub(super) fn failures(&self) -> Vec<String> {
@@ -134,7 +116,6 @@ mod tests {
     fn a_resumed_run_keeps_failures_and_repeats_only_unfinished_tests() {
         let directory = tempfile::tempdir().unwrap();
         let path = Utf8Path::from_path(directory.path()).unwrap().join("records/one");
-        assert!(Progress::resume(&path).is_err());
 
         let selected = [("a", "m::good"), ("a", "bad"), ("b::c", "hangs"), ("b::c", "killed")];
         let output = "\
@@ -146,11 +127,14 @@ mod tests {
           Cancelling due to signal: 1 test still running
              SIGTERM [ 181.000s] (4/4) b::c killed
                 FAIL [   0.020s] (2/4) a bad";
-        let mut first = Progress::start(&path).unwrap();
-        output.lines().try_for_each(|line| first.observe(line, &selected)).unwrap();
+        let mut first = Progress::open(&path).unwrap();
+        for line in output.lines() {
+            first.observe(line, &selected).unwrap();
+        }
         first.file.write_all(b"PASS [ 1.0s] b::c kil").unwrap();
+        drop(first);
 
-        let mut second = Progress::resume(&path).unwrap();
+        let mut second = Progress::open(&path).unwrap();
         assert_eq!(second.failures(), ["a bad", "b::c hangs"]);
         assert_eq!(
             second.unfinished(),
@@ -162,19 +146,21 @@ mod tests {
         );
 
         second.observe("PASS [ 1.0s] (1/1) b::c killed", &selected).unwrap();
-        assert_eq!(Progress::resume(&path).unwrap().tally(), Tally { passed: 2, failed: 2 });
-        assert_eq!(Progress::start(&path).unwrap().tally(), Tally::default());
+        drop(second);
+        let mut third = Progress::open(&path).unwrap();
+        assert_eq!(third.passed(), 2);
+
+        third.clear().unwrap();
+        assert_eq!(fs_err::read_to_string(&path).unwrap(), "");
     }
 
     #[test]
-    fn an_uncommitted_change_gives_another_record() {
+    fn a_suite_runs_once_at_a_time_on_a_build() {
         let directory = tempfile::tempdir().unwrap();
-        let root = Utf8Path::from_path(directory.path()).unwrap();
-        program::read(Command::new("git").arg("init").arg(root)).unwrap();
+        let path = Utf8Path::from_path(directory.path()).unwrap().join("unit.log");
 
-        let before = tree_id(root).unwrap();
-        assert_eq!(tree_id(root).unwrap(), before);
-        fs_err::write(root.join("new.rs"), "").unwrap();
-        assert_ne!(tree_id(root).unwrap(), before);
+        let _running = Progress::open(&path).unwrap();
+
+        assert!(Progress::open(&path).is_err());
     }
 }
