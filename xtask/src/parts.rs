@@ -73,10 +73,11 @@ pub(crate) enum Part {
     ReleasedE2d,
     #[value(name = "packages-8f091764")]
     ReleasedPackages,
+    #[value(alias = "kubernetes-1.37")]
     Kubernetes,
     KubernetesPrebuilt,
-    #[value(name = "kubernetes-1.37")]
-    Kubernetes137,
+    #[value(name = "kubernetes-1.36")]
+    Kubernetes136,
     #[value(name = "kubernetes-1.35")]
     Kubernetes135,
     #[value(name = "kubernetes-1.34")]
@@ -222,13 +223,13 @@ pub(crate) fn install(workspace: &Workspace, part: Part) -> Result<Installed> {
         Part::Etcd37 => etcd::install_built(workspace, EtcdVersion::V3_7),
         Part::Kubernetes => kubernetes::install(workspace, "kubernetes"),
         Part::KubernetesPrebuilt => kubernetes::install_prebuilt(workspace),
-        Part::Kubeadm => kubernetes::install_kubeadm(workspace),
-        Part::Kubernetes137 => kubernetes::install(workspace, "kubernetes-1.37"),
+        Part::Kubeadm => kubernetes::install_tool(workspace, "kubeadm", "called by tests, in systemd-nspawn"),
+        Part::Kubernetes136 => kubernetes::install(workspace, "kubernetes-1.36"),
         Part::Kubernetes135 => kubernetes::install(workspace, "kubernetes-1.35"),
         Part::Kubernetes134 => kubernetes::install(workspace, "kubernetes-1.34"),
         Part::Helm => prebuilt::install(workspace, &prebuilt::HELM),
         Part::Traefik => prebuilt::install(workspace, &prebuilt::TRAEFIK),
-        Part::KubeProxy => built("kube-proxy", "k8s.io/kubernetes/cmd/kube-proxy", "called by tests, in a Pod"),
+        Part::KubeProxy => kubernetes::install_tool(workspace, "kube-proxy", "called by tests, in a Pod"),
         Part::PodIdentityWebhook => {
             built("pod-identity-webhook", "github.com/aws/amazon-eks-pod-identity-webhook", "called by tests, in a Pod")
         }
@@ -307,9 +308,9 @@ fn parse_version(text: &str) -> String {
 /// Runs `cargo xtask parts`: installs the parts and prints a table. A part that fails is reported, and the others are
 /// still installed.
 pub(crate) fn run(workspace: &Workspace, names: &[Part]) -> ExitCode {
-    // Skip the older Kubernetes minors by default: each takes ten minutes to build, and only one suite uses them.
+    // Skip the oldest Kubernetes minors by default: each takes ten minutes to build, and no suite uses them.
     // The old glibc needs micromamba, which is optional.
-    let is_old = |part: &Part| *part == Part::OldGlibc || MINORS.iter().skip(1).any(|(minor, _)| minor == part);
+    let is_old = |part: &Part| *part == Part::OldGlibc || MINORS.iter().skip(2).any(|(minor, _)| minor == part);
     let all: Vec<Part> = Part::value_variants().iter().copied().filter(|part| !is_old(part)).collect();
     let parts = if names.is_empty() { &all } else { names };
     let outcomes = parts.iter().map(|part| {

@@ -81,10 +81,19 @@ impl Account {
         self.set_cluster_fields(&settings)
     }
 
-    /// Sets the cluster file to the next minor version of Kubernetes, and returns that version.
+    /// Sets the cluster file to the minor version of Kubernetes before the one that `init` deploys.
+    pub fn use_previous_kubernetes(&self) -> Result<()> {
+        self.select_kubernetes(image::PREVIOUS_KUBERNETES).map(drop)
+    }
+
+    /// Sets the cluster file to the version of Kubernetes that `init` deploys, and returns that version.
     pub fn upgrade_kubernetes(&self) -> Result<String> {
-        let version = image::version(&image::next_kubernetes()?)?;
-        self.edit_file(|file| image::upgrade(&mut file["clusters"][0], &version))?;
+        self.select_kubernetes(image::CURRENT_KUBERNETES)
+    }
+
+    fn select_kubernetes(&self, part: &str) -> Result<String> {
+        let version = image::version(&Parts::locate()?.kubernetes_part(part)?)?;
+        self.edit_file(|file| image::select_kubernetes(&mut file["clusters"][0], part, &version))?;
         Ok(version)
     }
 

@@ -7,8 +7,8 @@ pub(crate) mod pods;
 pub(crate) mod stock;
 pub(crate) mod vm;
 
-use anyhow::{Context as _, Result, ensure};
-use camino::{Utf8Path, Utf8PathBuf};
+use anyhow::{Context as _, Result};
+use camino::Utf8Path;
 use e2d_testkit::{EtcdVersion, Parts, run_command, write_executable};
 use e2d_tests_cloud::{Cloud, Host, Image};
 use e2d_tests_kube::{CNI_CONFIG, Cgroups, Machine};
@@ -23,8 +23,10 @@ const KUBERNETES: [&str; 5] = ["kube-apiserver", "kube-controller-manager", "kub
 const AUTHENTICATOR: &str = "aws-iam-authenticator";
 /// The checksum under which the preinstalled components are recorded.
 const PREINSTALLED: &str = "0000000000000000000000000000000000000000000000000000000000000000";
-/// The part with the next minor version. A machine gets it if its user data downloads from a URL with this name.
-const NEXT_KUBERNETES: &str = "kubernetes-1.37";
+/// The part with the version that `init` deploys.
+pub(crate) const CURRENT_KUBERNETES: &str = "kubernetes";
+/// The part with the minor version before that.
+pub(crate) const PREVIOUS_KUBERNETES: &str = "kubernetes-1.36";
 /// The authenticator accepts only tokens for AWS's own host names.
 const STS_ENDPOINT: &str = "AWS_ENDPOINT_URL_STS=https://sts.us-east-1.amazonaws.com";
 /// If a machine's directory has this file system image, containerd's and the kubelet's data survive a reboot in it.
@@ -39,8 +41,13 @@ pub(crate) fn baked(directory: &Utf8Path) -> Result<Image> {
     let kubernetes = parts.kubernetes()?;
     let authenticator = format!("{}:/usr/bin/{AUTHENTICATOR}", parts.binary(AUTHENTICATOR)?);
     machines(directory, "trixie", prepare_disk, move |host| {
-        let is_upgraded = String::from_utf8_lossy(&host.user_data).contains(NEXT_KUBERNETES);
-        let kubernetes = if is_upgraded { next_kubernetes()? } else { kubernetes.clone() };
+        let user_data = String::from_utf8_lossy(&host.user_data);
+        let mut selectable = [CURRENT_KUBERNETES, PREVIOUS_KUBERNETES].into_iter();
+        let kubernetes = match selectable.find(|part| user_data.contains(&preinstalled_url(part))) {
+            Some(part) => parts.kubernetes_part(part)?,
+            None => kubernetes.clone(),
+        };
+
         let mut mounts = KUBERNETES.map(|name| format!("{kubernetes}/{name}:/usr/bin/{name}")).to_vec();
         mounts.push(authenticator.clone());
         if is_vpc_enforced(host) {
@@ -168,25 +175,21 @@ pub fn sha256(file: &Utf8Path) -> Result<String> {
     Ok(output.split_once(' ').context("sha256sum printed no checksum")?.0.into())
 }
 
-pub(crate) fn next_kubernetes() -> Result<Utf8PathBuf> {
-    let directory = Parts::locate()?.kubernetes()?.with_file_name(NEXT_KUBERNETES);
-    ensure!(
-        directory.join("kubelet").is_file(),
-        "{directory} is missing; build it: cargo xtask parts {NEXT_KUBERNETES}"
-    );
-    Ok(directory)
-}
-
 /// Returns the version of the Kubernetes binaries in a directory.
 pub(crate) fn version(directory: &Utf8Path) -> Result<String> {
     let version = run_command(Command::new(directory.join("kubelet")).arg("--version"))?;
     Ok(version.trim().trim_start_matches("Kubernetes v").into())
 }
 
-/// Makes a cluster that [`configure`] has adapted use [`next_kubernetes`].
-pub(crate) fn upgrade(cluster: &mut Value, version: &str) {
+/// Makes a cluster that [`configure`] has adapted use a Kubernetes part, which has this version.
+pub(crate) fn select_kubernetes(cluster: &mut Value, part: &str, version: &str) {
     cluster["kubernetes_version"] = version.into();
     for name in KUBERNETES {
-        cluster["downloads"][name]["url"] = format!("file:///preinstalled/{NEXT_KUBERNETES}").into();
+        cluster["downloads"][name]["url"] = preinstalled_url(part).into();
     }
+}
+
+/// A machine whose user data has this URL gets the part's binaries.
+fn preinstalled_url(part: &str) -> String {
+    format!("file:///preinstalled/{part}/binary")
 }

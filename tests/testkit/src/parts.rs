@@ -102,11 +102,15 @@ impl Parts {
         Ok(dir)
     }
 
-    /// Returns the directory with the Kubernetes binaries, including `kubectl`: the newest version, or the one in
-    /// `E2D_TEST_KUBERNETES`. If they are missing, the error gives the install command.
+    /// Returns the directory with the Kubernetes binaries, including `kubectl`: the part in `E2D_TEST_KUBERNETES`, or
+    /// else the version that `control-plane init` deploys.
     pub fn kubernetes(&self) -> Result<Utf8PathBuf> {
-        let name = std::env::var(KUBERNETES).unwrap_or_else(|_| "kubernetes".into());
-        let dir = self.dir.join(&name);
+        self.kubernetes_part(&std::env::var(KUBERNETES).unwrap_or_else(|_| "kubernetes".into()))
+    }
+
+    /// Returns the directory of one Kubernetes part. If it is missing, the error gives the install command.
+    pub fn kubernetes_part(&self, name: &str) -> Result<Utf8PathBuf> {
+        let dir = self.dir.join(name);
         if !dir.join("kube-apiserver").is_file() {
             bail!("Kubernetes is not in {dir}; install it: cargo xtask parts {name}");
         }

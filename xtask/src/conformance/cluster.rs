@@ -1,7 +1,7 @@
 //! The cluster under test: the user's own, or a new one in the test cloud.
 
 use crate::out;
-use crate::parts::{self, Part};
+use crate::parts::Part;
 use crate::program::read;
 use crate::up::aws::test_cloud;
 use crate::workspace::Workspace;
@@ -48,10 +48,8 @@ impl Cluster {
 
     /// Creates a cluster with one controller and two workers in the test cloud.
     pub(super) fn start(workspace: &Workspace, binaries: &Utf8Path, after_pause: bool) -> Result<Self> {
-        let parts = [Part::Dnsmasq, Part::Kubernetes137, Part::Images];
+        let parts = [Part::Dnsmasq, Part::Kubernetes, Part::Images];
         let mut command = test_cloud(workspace, "control-plane-test-cloud", &["e2d", "control-plane"], &parts)?;
-        // The test kit defaults to the version of the other tests, which may not be installed.
-        command.env("E2D_TEST_KUBERNETES", parts::install(workspace, Part::Kubernetes137)?.name);
         out::note("creating a cluster in the test cloud (a few minutes)");
         command.arg("--conformance").args(after_pause.then_some("--after-pause"));
         let mut child =

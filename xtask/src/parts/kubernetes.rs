@@ -1,4 +1,4 @@
-//! Installs Kubernetes binaries. The three newest minor versions are pinned under `tests/parts`.
+//! Installs Kubernetes binaries. The supported minor versions are pinned under `tests/parts`.
 
 use super::{Installed, Part, conda, golang};
 use crate::program::read;
@@ -26,9 +26,10 @@ const CONFORMANCE: [(&str, &str); 5] = [
 ];
 const CONFORMANCE_USAGE: &str = "cargo xtask conformance";
 
-/// The pinned minor versions, newest first. `cargo xtask test --all` uses the newest.
-pub(crate) const MINORS: [(Part, &str); 3] = [
+/// The pinned minor versions, newest first. The suites use the newest, which `control-plane init` deploys.
+pub(crate) const MINORS: [(Part, &str); 4] = [
     (Part::Kubernetes, "kubernetes"),
+    (Part::Kubernetes136, "kubernetes-1.36"),
     (Part::Kubernetes135, "kubernetes-1.35"),
     (Part::Kubernetes134, "kubernetes-1.34"),
 ];
@@ -47,20 +48,15 @@ pub(super) fn install_prebuilt(workspace: &Workspace) -> Result<Installed> {
     Ok(Installed { name: name.into(), version: PREBUILT.into(), path: path.into(), usage: USAGE })
 }
 
-/// Installs kubeadm with the components of its own version: conda-forge's binaries, or else a source build.
-pub(super) fn install_kubeadm(workspace: &Workspace) -> Result<Installed> {
-    let name = "kubeadm";
-    let path = workspace.parts().join(name);
-    let mut binaries = BINARIES.to_vec();
-    binaries.push((name, "k8s.io/kubernetes/cmd/kubeadm"));
+/// Builds another command of the newest minor, as a part of its own.
+pub(super) fn install_tool(workspace: &Workspace, name: &str, usage: &'static str) -> Result<Installed> {
+    let source = workspace.root.join("tests/parts/kubernetes");
+    let version = pinned_version(workspace, "kubernetes")?;
+    let package = format!("k8s.io/kubernetes/cmd/{name}");
 
-    let programs: Vec<_> = binaries.iter().map(|(program, _)| *program).collect();
-    if !conda::install(&path, &conda_packages(), &programs) {
-        build_release(path.clone(), PREBUILT, &binaries)?;
-    }
-
-    let usage = "called by tests, in systemd-nspawn";
-    Ok(Installed { name: name.into(), version: PREBUILT.into(), path: path.into(), usage })
+    let directory = workspace.parts().join(name);
+    let path = golang::build_from(&source, directory, &[(name, &package)], &version_ldflags(&version))?.join(name);
+    Ok(Installed { name: name.into(), version, path: path.into(), usage })
 }
 
 fn conda_packages() -> [String; 3] {
@@ -154,6 +150,14 @@ mod tests {
             module.ends_with("k8s.io/kubernetes v1.36.1\n\nreplace k8s.io/api => k8s.io/api v0.36.1\n"),
             "{module}"
         );
+    }
+
+    #[test]
+    fn the_suites_use_the_version_that_init_deploys() {
+        let pinned = pinned_version(&Workspace::find().unwrap(), "kubernetes").unwrap();
+        let product = fs_err::read_to_string("../addons/src/input.rs").unwrap();
+
+        assert!(product.contains(&format!("KUBERNETES_VERSION: &str = \"{pinned}\";")), "init deploys another version");
     }
 
     #[test]

@@ -70,7 +70,8 @@ fn prepare_disk(host: &Host) -> Result<()> {
 
 /// Serves the container images and the release files of every component. Returns the settings of a cluster that uses them.
 pub(crate) fn publish(cloud: &Cloud, directory: &Utf8Path) -> Result<Value> {
-    let (parts, kubernetes) = (Parts::locate()?, super::next_kubernetes()?);
+    let parts = Parts::locate()?;
+    let kubernetes = parts.kubernetes_part(super::CURRENT_KUBERNETES)?;
     cloud.publish(&parts.images()?)?;
     for name in KUBERNETES {
         cloud.publish(&kubernetes.join(name))?;

@@ -85,14 +85,14 @@ fn shell_command(node: &Machine, script: &str) -> Command {
 
 fn binaries() -> Result<Vec<Utf8PathBuf>> {
     let parts = Parts::locate()?;
-    let kubeadm = parts.binary("kubeadm")?;
+    let kubernetes = parts.kubernetes_part("kubernetes")?;
     let etcd = parts.etcd(EtcdVersion::DEFAULT)?;
     let e2d = Parts::e2d()?;
-    let kubernetes = ["kubeadm", "kubelet", "kubectl", "kube-apiserver", "kube-controller-manager", "kube-scheduler"];
+    let components = ["kubelet", "kubectl", "kube-apiserver", "kube-controller-manager", "kube-scheduler"];
 
-    let mut binaries = vec![parts.binary("helm")?, e2d.with_file_name("control-plane"), e2d];
+    let mut binaries = vec![parts.binary("kubeadm")?, parts.binary("helm")?, e2d.with_file_name("control-plane"), e2d];
     binaries.extend(["etcd", "etcdctl", "etcdutl"].map(|name| etcd.join(name)));
-    binaries.extend(kubernetes.map(|name| kubeadm.with_file_name(name)));
+    binaries.extend(components.map(|name| kubernetes.join(name)));
     Ok(binaries)
 }
 

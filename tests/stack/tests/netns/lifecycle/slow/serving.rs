@@ -49,6 +49,7 @@ fn a_new_account_serves_traffic_through_an_upgrade() -> Result<()> {
 fn up(account: &Account) -> Result<()> {
     account.init()?;
     account.use_local_parts()?;
+    account.use_previous_kubernetes()?;
     let files = json!({"kubelet": {"files": {"large.txt": "x".repeat(LARGE_FILE_BYTES)}}});
     account.edit_file(|file| file["clusters"][0]["components"] = files)?;
     account.succeed(UP)?;
