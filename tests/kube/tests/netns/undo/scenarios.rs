@@ -14,8 +14,8 @@ const DIRECTORY: &str = "tests/kube/tests/netns/undo/scenarios";
 impl Shop {
     /// Runs all scenarios of a file, even if some fail. `variables` has shell assignments.
     fn run_scenarios(&self, file: &str, variables: &str) -> Result<()> {
-        let directory = repository_path(DIRECTORY);
-        let script = fs_err::read_to_string(format!("{directory}/{file}.sh"))?;
+        let scripts = repository_path(DIRECTORY);
+        let script = fs_err::read_to_string(format!("{scripts}/{file}.sh"))?;
         let wanted = std::env::var("E2D_TEST_SCENARIO").unwrap_or_default();
         let names = script.lines().filter_map(|line| line.strip_prefix("test_")?.strip_suffix("() {"));
 
@@ -27,7 +27,7 @@ impl Shop {
             let started = Instant::now();
             let outcome = self.sh(&format!(
                 "{variables}
-                source '{directory}/common.sh'; source '{directory}/{file}.sh'
+                source '{scripts}/common.sh'; source '{scripts}/{file}.sh'
                 begin {file}-{index} '{directory}'; test_{name}"
             ));
             print_measurement(name, &started.elapsed());
@@ -43,8 +43,8 @@ impl Shop {
 
     /// Returns a time that separates the changes so far from all later ones. Writes to `kube-public`.
     pub(super) fn mark(&self) -> Result<String> {
-        let directory = repository_path(DIRECTORY);
-        let time = self.sh(&format!("source '{directory}/common.sh'; mark"))?;
+        let scripts = repository_path(DIRECTORY);
+        let time = self.sh(&format!("source '{scripts}/common.sh'; mark"))?;
         Ok(time.trim().to_owned())
     }
 }
