@@ -17,6 +17,7 @@ use control_plane::node::systemd::children;
 use e2d_testkit::{
     EtcdVersion, LogGate, Network, Parts, Process, Scratch, Signal, capture, find_processes, run_command, send_signal,
 };
+use serde_json::{Value, json};
 use std::process::Command;
 
 /// The default state directory of `control-plane local`, relative to `XDG_STATE_HOME`.
@@ -90,9 +91,23 @@ impl Laptop {
 
     /// Starts a control plane and waits until it is ready.
     pub fn up(&self, controllers: u8) -> Result<String> {
+        self.up_with_flags(controllers, &[])
+    }
+
+    /// Like [`Laptop::up`], with this `components` section in the cluster file.
+    pub fn up_with_components(&self, controllers: u8, components: &Value) -> Result<String> {
+        let cluster = json!({"name": "local", "service_cidr": "10.96.0.0/16", "components": components});
+        let file = self.scratch.path().join("local-cluster.yaml");
+        fs_err::write(&file, json!({"clusters": [cluster]}).to_string())?;
+
+        self.up_with_flags(controllers, &["--file", file.as_str()])
+    }
+
+    fn up_with_flags(&self, controllers: u8, flags: &[&str]) -> Result<String> {
         let controllers = controllers.to_string();
-        let bin_flags = self.bin_dirs.iter().flat_map(|dir| ["--bin-dir", dir.as_str()]);
-        self.local(&["up", "--controllers", &controllers].into_iter().chain(bin_flags).collect::<Vec<_>>())
+        let mut arguments = [&["up", "--controllers", &controllers], flags].concat();
+        arguments.extend(self.bin_dirs.iter().flat_map(|dir| ["--bin-dir", dir.as_str()]));
+        self.local(&arguments)
     }
 
     /// Runs `kubectl` as the administrator.

@@ -24,18 +24,31 @@ const PHASES: &str = "kubectl get -n shop pvc/data pv/disk -o jsonpath={.items[*
 struct Shop(Laptop);
 
 impl Shop {
+    /// Starts a control plane whose controllers are hardly rate-limited. At Kubernetes' default rate, each undo of an
+    /// owner waits about 25 seconds for the garbage collector.
     fn empty(test: &str, controllers: u8) -> Result<Self> {
         let laptop = Laptop::new(test)?;
-        laptop.up(controllers)?;
+        let flags = json!({"kube-api-qps": 500, "kube-api-burst": 500});
+        laptop.up_with_components(controllers, &json!({"controller_manager": {"flags": flags}}))?;
         Ok(Self(laptop))
     }
 
     fn start(test: &str) -> Result<Self> {
-        let shop = Self::empty(test, 1)?;
-        shop.0.apply(include_str!("undo/shop.yaml"))?;
-        shop.wait(PHASES, "Bound Bound")?;
-        shop.wait("kubectl get pods -n shop", "web-")?;
-        Ok(shop)
+        Self::empty(test, 1)?.install()
+    }
+
+    /// Like [`Shop::start`], with the default rate limits, for a test of how an undo races the garbage collector.
+    fn start_at_default_rate(test: &str) -> Result<Self> {
+        let laptop = Laptop::new(test)?;
+        laptop.up(1)?;
+        Self(laptop).install()
+    }
+
+    fn install(self) -> Result<Self> {
+        self.0.apply(include_str!("undo/shop.yaml"))?;
+        self.wait(PHASES, "Bound Bound")?;
+        self.wait("kubectl get pods -n shop", "web-")?;
+        Ok(self)
     }
 
     /// Runs a script in a directory where `etcdctl` reaches the controller's etcd, if the controller has a disk.
@@ -128,7 +141,7 @@ fn a_window_is_undone(laptop: &Laptop) -> Result<()> {
 
 #[test]
 fn a_namespace_and_a_crd_come_back_with_their_uids_under_load() -> Result<()> {
-    let shop = Shop::start("undo")?;
+    let shop = Shop::start_at_default_rate("undo")?;
     // The garbage collector lists these dependents before their owners, and then checks the owners' owners.
     let owner = shop.widget("a", &[shop.widget("b", &[shop.widget("c", &[])?])?])?;
     shop.sh(&format!(

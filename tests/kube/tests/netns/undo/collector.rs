@@ -39,7 +39,7 @@ impl Shop {
 
 #[test]
 fn relabelling_a_pod_after_an_undo_deletes_nothing() -> Result<()> {
-    let shop = Shop::start("undo-relabel")?;
+    let shop = Shop::start_at_default_rate("undo-relabel")?;
     shop.sh("kubectl scale -n shop deployment/web --replicas=3")?;
     shop.sh("kubectl delete -n shop deployment/web")?;
     shop.wait_until_gone("replicasets,pods")?;
@@ -67,7 +67,7 @@ fn relabelling_a_pod_after_an_undo_deletes_nothing() -> Result<()> {
 
 #[test]
 fn an_undo_completes_while_a_webhook_is_down() -> Result<()> {
-    let shop = Shop::start("undo-webhook")?;
+    let shop = Shop::start_at_default_rate("undo-webhook")?;
     let before = shop.sh(IDENTITIES)?;
 
     for (object, operations) in [("namespace/shop", "CREATE, UPDATE, DELETE"), ("secret/login", "DELETE")] {
