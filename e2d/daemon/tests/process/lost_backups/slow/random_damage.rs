@@ -2,7 +2,8 @@
 
 use super::allowing;
 use crate::fixture::{Cluster, base_log_gate};
-use crate::replicas::{put, set_key, wait_replicated};
+use crate::key_history::client;
+use crate::replicas::{set_key, wait_replicated};
 use anyhow::{Context as _, Result, ensure};
 use e2d_aws::{AwsOptions, Bucket, S3Store};
 use e2d_backup::store::{Condition, DirectoryStore, Key, LIST_LIMIT, Prefix, RootPolicy, Store};
@@ -182,10 +183,13 @@ impl Test {
 
     /// Makes writes that each get their own delta, and returns the last revision.
     fn write(&mut self, count: usize) -> Result<i64> {
+        let mut etcd = self.runtime.block_on(client(&self.cluster))?;
+
         let mut revision = 0;
         for _ in 0..count {
             let key = format!("w/{:05}", self.writes.len());
-            revision = put(&self.cluster, &key, "v")?;
+            let response = self.runtime.block_on(etcd.put(key.as_str(), "v", None))?;
+            revision = response.header().context("no header")?.revision();
             self.writes.insert(key, revision);
             std::thread::sleep(Duration::from_millis(120));
         }
@@ -254,7 +258,9 @@ impl Test {
         let mut green_since = started;
         loop {
             std::thread::sleep(Duration::from_secs(2));
-            self.write(usize::from(is_busy))?;
+            if is_busy {
+                self.write(1)?;
+            }
 
             let statuses = (0..3).map(|n| self.cluster.status(n)).collect::<Result<Vec<_>>>()?;
             if let Some(status) = statuses.iter().find(|status| status["health"]["state"] != "healthy") {
