@@ -21,7 +21,8 @@ use std::time::Instant;
 pub(crate) use table::{KERNEL, PLATFORMS, Suite, check_coverage};
 
 /// Variables that would make a suite test something other than its build, or test less.
-const CONFLICTING_VARIABLES: [&str; 3] = ["E2D_TEST_BIN", "PROPTEST_CASES", "NEXTEST_RETRIES"];
+const CONFLICTING_VARIABLES: [&str; 5] =
+    ["E2D_TEST_BIN", "E2D_TEST_SCENARIO", "UPDATE_GOLDEN", "PROPTEST_CASES", "NEXTEST_RETRIES"];
 
 pub(crate) struct Request<'a> {
     pub(crate) suites: Vec<&'static Suite>,

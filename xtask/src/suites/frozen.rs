@@ -40,9 +40,9 @@ impl Frozen {
 
     pub(super) fn open(workspace: &Workspace, id: &str) -> Result<Self> {
         let directory = builds(workspace).join(id);
-        let in_use = File::open(directory.join(MARKER)).with_context(|| {
-            format!("build {id} is not frozen here; leave out --build to test the working tree instead")
-        })?;
+        ensure!(exists(workspace, id), "build {id} is not frozen here; leave out --build to test the working tree");
+
+        let in_use = File::open(directory.join(MARKER)).with_context(|| format!("cannot open build {id}"))?;
         in_use.lock_shared()?;
 
         Ok(Self { id: id.into(), workspace: Workspace::frozen_at(&directory)?, _in_use: in_use })

@@ -33,6 +33,10 @@ impl Sources {
         let index = scratch.path().join("index");
         let with_index = |arguments: &[&str]| program::read(git(root, arguments).env("GIT_INDEX_FILE", &index));
 
+        // Starting from the commit keeps the files that are tracked although git ignores them.
+        if head(root).is_some() {
+            with_index(&["read-tree", "HEAD"])?;
+        }
         with_index(&["add", "--all"]).context("suites need a git checkout, to identify their build")?;
         Self::of_tree(root, with_index(&["write-tree"])?.trim())
     }
@@ -59,12 +63,7 @@ impl Sources {
         fs_err::write(&file, manifest.join("\0"))?;
         let hash = program::read(git(root, &["hash-object", "--no-filters"]).arg(file.path()))?;
 
-        let head = program::read(&mut git(root, &["rev-parse", "--verify", "HEAD"])).ok();
-        Ok(Self {
-            id: hash.chars().take(ID_DIGITS).collect(),
-            tree: tree.into(),
-            head: head.map(|commit| commit.trim().into()),
-        })
+        Ok(Self { id: hash.chars().take(ID_DIGITS).collect(), tree: tree.into(), head: head(root) })
     }
 }
 
@@ -72,6 +71,11 @@ pub(super) fn git(directory: &Utf8Path, arguments: &[&str]) -> Command {
     let mut git = Command::new("git");
     git.current_dir(directory).args(arguments);
     git
+}
+
+fn head(root: &Utf8Path) -> Option<String> {
+    let commit = program::read(&mut git(root, &["rev-parse", "--verify", "HEAD"])).ok()?;
+    Some(commit.trim().into())
 }
 
 fn is_documentation(path: &str) -> bool {
@@ -120,6 +124,21 @@ mod tests {
         assert_eq!(id_with("docs/other.md", &GUIDE.replace("status", "doctor")), original);
         assert_eq!(id_with("docs/new.md", GUIDE), original);
         assert_eq!(id_with("docs/reference/benchmarks/T1.json", "{}"), original);
+    }
+
+    #[test]
+    fn a_clean_checkout_has_the_id_of_its_commit() {
+        let directory = tempfile::tempdir().unwrap();
+        let root = Utf8Path::from_path(directory.path()).unwrap();
+        fs_err::write(root.join(".gitignore"), "*.rs").unwrap();
+        fs_err::write(root.join("ignored.rs"), r#""README.md""#).unwrap();
+
+        let identity = ["-c", "user.name=test", "-c", "user.email=test@example.com", "-c", "commit.gpgSign=false"];
+        for arguments in [&["init"][..], &["add", "--force", "."], &["commit", "--message=first"]] {
+            program::read(git(root, &identity).args(arguments)).unwrap();
+        }
+
+        assert_eq!(Sources::of_working_tree(root).unwrap().id, Sources::of_head(root).unwrap().id);
     }
 
     #[test]

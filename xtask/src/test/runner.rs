@@ -168,6 +168,9 @@ impl<'a> Runner<'a> {
 
         command.env("E2D_TEST_PARTS", self.workspace.parts()).env("E2D_TEST_BIN", self.e2d());
         command.env("E2D_TEST_SOURCE", &self.workspace.root).env("INSTA_WORKSPACE_ROOT", &self.workspace.root);
+        if self.is_frozen {
+            command.env("INSTA_UPDATE", "no");
+        }
     }
 
     /// Returns `E2D_TEST_BIN`, or else the debug build. The tests take control-plane from the same directory.
