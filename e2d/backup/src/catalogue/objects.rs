@@ -4,8 +4,8 @@ use super::list::{ListedVersion, Parts};
 use super::{Contents, DamagedSnapshot, ListedSnapshot, UnreadableSnapshot};
 use crate::keys::Keys;
 use crate::snapshot::{
-    Check, DrillResult, MAX_CHECK_BYTES, MAX_MANIFEST_BYTES, Manifest, ManifestError, Outcome, Part, SnapshotName,
-    StoredSnapshot, WrappedKey, truncate_reason,
+    Check, DrillResult, Encryption, MAX_CHECK_BYTES, MAX_MANIFEST_BYTES, Manifest, ManifestError, Outcome, Part,
+    SnapshotName, StoredSnapshot, WrappedKey, truncate_reason,
 };
 use crate::store::{Span, Store, StoreError};
 use std::error::Error;
@@ -39,9 +39,9 @@ enum ReadResult<T> {
     Unreadable(String),
 }
 
-/// The cached read of one version of an object. `None` until the object is first read.
+/// The cached read of an object, with its version if the listing showed it. `None` until the object is first read.
 #[derive(Debug)]
-struct CachedObject<T>(Option<(ListedVersion, ReadResult<T>)>);
+struct CachedObject<T>(Option<(Option<ListedVersion>, ReadResult<T>)>);
 
 impl<T> Default for CachedObject<T> {
     fn default() -> Self {
@@ -52,7 +52,7 @@ impl<T> Default for CachedObject<T> {
 impl<T> CachedObject<T> {
     /// Returns the listed version if it is not cached. Failed reads are always retried.
     fn version_to_read(&self, listed: Option<ListedVersion>) -> Option<ListedVersion> {
-        listed.filter(|listed| !matches!(&self.0, Some((seen, ReadResult::Done(_))) if seen == listed))
+        listed.filter(|listed| !matches!(&self.0, Some((Some(seen), ReadResult::Done(_))) if seen == listed))
     }
 
     fn replace(&mut self, later: Self) {
@@ -63,6 +63,10 @@ impl<T> CachedObject<T> {
 
     fn is_unreadable(&self) -> bool {
         matches!(self.0, Some((_, ReadResult::Unreadable(_))))
+    }
+
+    fn is_gone(&self) -> bool {
+        matches!(self.0, Some((_, ReadResult::Gone)))
     }
 }
 
@@ -78,7 +82,10 @@ pub(super) struct PendingReads {
     manifest: Option<ListedVersion>,
     check: Option<ListedVersion>,
     key: Option<ListedVersion>,
-    data: bool,
+    is_key_unlisted: bool,
+    is_data_unlisted: bool,
+    /// What the cached manifest says.
+    is_encrypted: bool,
 }
 
 /// The cached metadata objects of one snapshot.
@@ -88,7 +95,7 @@ pub(super) struct Objects {
     check: CachedObject<Option<Check>>,
     /// The wrapped data key of an encrypted snapshot. Holds `None` if this e2d version cannot parse the key object.
     key: CachedObject<Option<WrappedKey>>,
-    /// The size of the data object, if the listing did not show it.
+    /// The size of the data object, if the listing did not show it or the data key is gone.
     data_bytes: Option<ReadResult<u64>>,
 }
 
@@ -99,30 +106,50 @@ impl Objects {
         let manifest = self.manifest.version_to_read(parts.manifest);
         let check = self.check.version_to_read(parts.check);
         let key = self.key.version_to_read(parts.key);
-        // The data object sorts before the manifest, so it may have been written after the listing passed its key.
-        let data = parts.data_bytes.is_none();
-        let has_pending = data || [manifest, check, key].iter().any(Option::is_some);
-        has_pending.then_some(PendingReads { manifest, check, key, data })
+
+        // The data and its key sort before the manifest, so they may have been written after the listing passed them.
+        let is_data_unlisted = parts.data_bytes.is_none();
+        let is_key_unlisted = parts.key.is_none();
+        let is_encrypted = self.is_encrypted();
+        let lacks_part = is_data_unlisted || (is_encrypted && is_key_unlisted);
+
+        let has_pending = lacks_part || [manifest, check, key].iter().any(Option::is_some);
+        has_pending.then_some(PendingReads { manifest, check, key, is_key_unlisted, is_data_unlisted, is_encrypted })
+    }
+
+    /// Returns whether the snapshot uses a known encryption scheme. Another scheme may have other objects.
+    fn is_encrypted(&self) -> bool {
+        let Some((_, ReadResult::Done(Ok(snapshot)))) = &self.manifest.0 else { return false };
+        snapshot.manifest.encryption.as_ref().is_some_and(Encryption::is_supported)
+    }
+
+    /// Returns whether only the manifest is left, as during a prune or after an interrupted one.
+    fn has_lost_data_and_key(&self) -> bool {
+        self.key.is_gone() && matches!(self.data_bytes, Some(ReadResult::Gone))
     }
 
     /// Fetches the objects in `wanted`. An error that affects only one object is recorded in the result instead of
     /// returned.
     pub(super) async fn read(store: &dyn Store, name: SnapshotName, wanted: PendingReads) -> Result<Self, StoreError> {
         let mut read = Self::default();
-        if let Some(state) = wanted.manifest {
-            read.manifest = CachedObject(Some((state, read_manifest(store, name).await?)));
+        if wanted.manifest.is_some() {
+            read.manifest = CachedObject(Some((wanted.manifest, read_manifest(store, name).await?)));
         }
-        if let Some(state) = wanted.check {
-            read.check = CachedObject(Some((state, read_check(store, name).await?)));
+        if wanted.check.is_some() {
+            read.check = CachedObject(Some((wanted.check, read_check(store, name).await?)));
         }
-        if let Some(state) = wanted.key {
+
+        let is_encrypted = wanted.is_encrypted || read.is_encrypted();
+        if wanted.key.is_some() || (is_encrypted && wanted.is_key_unlisted) {
             let found = store.get(&name.key(Part::Key), MAX_MANIFEST_BYTES).await;
-            read.key =
-                CachedObject(Some((state, classify_read(found)?.map(|object| WrappedKey::decode(&object.bytes)))));
+            let key = classify_read(found)?.map(|object| WrappedKey::decode(&object.bytes));
+            read.key = CachedObject(Some((wanted.key, key)));
         }
-        if wanted.data {
+
+        // Pruning deletes the data before its key, so the listing of the data may be outdated too.
+        if wanted.is_data_unlisted || read.key.is_gone() {
             let size_only = Span { start_bytes: 0, length_bytes: Some(0) };
-            let part = if wanted.key.is_some() { Part::EncryptedData } else { Part::Data };
+            let part = if is_encrypted { Part::EncryptedData } else { Part::Data };
             let found = store.get_stream(&name.key(part), size_only).await;
             read.data_bytes = Some(classify_read(found)?.map(|download| download.size_bytes));
         }
@@ -159,7 +186,12 @@ impl Objects {
         }
 
         match &self.manifest.0 {
-            Some((_, ReadResult::Done(Ok(snapshot)))) => match self.encryption_problem(keys, snapshot, parts) {
+            // Retention never deletes an unreadable snapshot, and no key could open this one.
+            Some((_, ReadResult::Done(Ok(snapshot)))) if self.has_lost_data_and_key() => {
+                let archive = Some(Box::new(snapshot.clone()));
+                contents.damaged.push(DamagedSnapshot { name, archive, reason: DATA_MISSING.to_owned() });
+            }
+            Some((_, ReadResult::Done(Ok(snapshot)))) => match self.encryption_problem(keys, snapshot) {
                 Some(reason) => {
                     let lineage = Some(snapshot.manifest.lineage);
                     contents.unreadable.push(UnreadableSnapshot { name, lineage, reason });
@@ -179,15 +211,12 @@ impl Objects {
 
     /// Returns why a snapshot cannot be used with these keys. If encryption is on, an unencrypted snapshot is rejected,
     /// because anyone with access to the store could have written it.
-    fn encryption_problem(&self, keys: &Keys, snapshot: &StoredSnapshot, parts: &Parts) -> Option<String> {
+    fn encryption_problem(&self, keys: &Keys, snapshot: &StoredSnapshot) -> Option<String> {
         let Some(encryption) = &snapshot.manifest.encryption else {
             return keys.encrypts().then(|| "snapshot is not encrypted, but encryption is required".to_owned());
         };
         if !encryption.is_supported() {
             return Some(format!("unsupported encryption scheme {}", encryption.scheme));
-        }
-        if parts.key.is_none() {
-            return Some(KEY_MISSING.to_owned());
         }
         match &self.key.0 {
             Some((_, ReadResult::Done(Some(key)))) if keys.has(key.master_id()) => None,

@@ -1,8 +1,9 @@
 //! Tests snapshot encryption: key access, tamper detection and rejection of unencrypted snapshots.
 
 use crate::fixtures;
+use crate::spy_store::{Quirk, SpyStore};
 use camino::Utf8Path;
-use e2d_backup::catalogue::{self, Contents};
+use e2d_backup::catalogue::{self, Contents, Reader};
 use e2d_backup::keys::{FileKey, KeyError, Keys, MasterKey, MasterKeyError, Passphrase, Rewrapped};
 use e2d_backup::snapshot::{
     self, Compression, FetchError, Manifest, Outcome, Part, SnapshotForm, StoredSnapshot, WrappedKey,
@@ -224,4 +225,48 @@ async fn wrong_passphrase_is_detected_by_the_catalogue() {
     write(&store, &keys(&[passphrase("right")]), 1).await;
     let found = contents(&store, &keys(&[passphrase("wrong")])).await;
     assert!(found.archives.is_empty() && found.unreadable[0].reason.contains("wrong master key"), "{found:?}");
+}
+
+/// Retention deletes damaged snapshots, but would keep an unreadable one for ever.
+#[tokio::test]
+async fn partly_pruned_snapshot_is_damaged_and_never_unreadable() {
+    let (store, keys) = (MemoryStore::new(), keys(&[file(1)]));
+    let name = write(&store, &keys, 1).await.name();
+    let mut poller = Reader::new(Arc::new(store.clone()), keys.clone(), 10);
+    poller.read().await.unwrap();
+
+    for part in [Part::EncryptedData, Part::Key] {
+        store.delete(&name.key(part)).await.unwrap();
+
+        for found in [poller.read().await.unwrap(), contents(&store, &keys).await] {
+            assert_eq!(found.unreadable, [], "without {part:?}");
+            assert!(found.damaged[0].archive.is_some(), "retention cannot tell the lineage");
+        }
+    }
+}
+
+#[tokio::test]
+async fn snapshot_pruned_after_its_listing_is_not_unreadable() {
+    let (memory, keys) = (MemoryStore::new(), keys(&[file(1)]));
+    write(&memory, &keys, 1).await;
+    let store: Arc<dyn Store> = SpyStore::new(memory, Some(Quirk::PrunesAfterListing));
+
+    let found = catalogue::read(&store, &keys).await.unwrap();
+
+    assert_eq!(found.unreadable, []);
+    assert_eq!(found.archives, []);
+}
+
+#[tokio::test]
+async fn encrypted_snapshot_written_during_a_listing_is_restorable() {
+    for quirk in [Quirk::OmitsData, Quirk::ListsOnlyManifests] {
+        let (memory, keys) = (MemoryStore::new(), keys(&[file(1)]));
+        let written = write(&memory, &keys, 1).await;
+        let mut poller = Reader::new(SpyStore::new(memory, Some(quirk)), keys, 10);
+
+        for poll in ["uncached", "cached"] {
+            let found = poller.read().await.unwrap();
+            assert!(found.find(written.id).is_some(), "{quirk:?}, {poll}: {found:?}");
+        }
+    }
 }

@@ -11,6 +11,10 @@ use tokio::io::AsyncRead;
 pub(crate) enum Quirk {
     /// Listings omit data objects, as if those were written after the listing had passed their keys.
     OmitsData,
+    /// Listings omit data objects and their data keys.
+    ListsOnlyManifests,
+    /// Data objects and data keys are deleted right after they are listed, as by a concurrent prune.
+    PrunesAfterListing,
     /// Every listing restarts from the first key, and claims to have more pages.
     Endless,
     /// Listings succeed, but reads are denied.
@@ -31,6 +35,10 @@ impl SpyStore {
     pub(crate) fn new(memory: MemoryStore, quirk: Option<Quirk>) -> Arc<Self> {
         Arc::new(Self { memory, reads: Mutex::default(), lists: Mutex::default(), quirk })
     }
+}
+
+fn is_manifest(key: &Key) -> bool {
+    key.as_str().ends_with(".manifest")
 }
 
 impl Store for SpyStore {
@@ -68,6 +76,18 @@ impl Store for SpyStore {
                 Some(Quirk::OmitsData) => {
                     let mut page = self.memory.list(prefix, after, limit).await?;
                     page.entries.retain(|entry| !entry.key.as_str().contains(".db.zst"));
+                    Ok(page)
+                }
+                Some(Quirk::ListsOnlyManifests) => {
+                    let mut page = self.memory.list(prefix, after, limit).await?;
+                    page.entries.retain(|entry| is_manifest(&entry.key));
+                    Ok(page)
+                }
+                Some(Quirk::PrunesAfterListing) => {
+                    let page = self.memory.list(prefix, after, limit).await?;
+                    for entry in page.entries.iter().filter(|entry| !is_manifest(&entry.key)) {
+                        self.memory.delete(&entry.key).await?;
+                    }
                     Ok(page)
                 }
                 Some(Quirk::DeniesReads) | None => self.memory.list(prefix, after, limit).await,

@@ -51,7 +51,8 @@ async fn catalogue_classifies_every_kind_of_object() {
             Digest([1; 32])
         ),
     );
-    insert(0x16, with_nonce(&encrypted, 0x16).as_bytes(), true);
+    insert(0x16, with_nonce(&encrypted, 0x16).as_bytes(), false);
+    store.insert(name(0x16).key(Part::EncryptedData), vec![0; 9]);
     store.insert(name(0x17).key(Part::Data), "half");
     store.insert(key("archives/notes.txt"), "what is this?");
 
