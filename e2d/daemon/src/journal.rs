@@ -3,6 +3,10 @@
 //! [`Note`]s between the entries let `e2d why` and the status page show durations and names. Other readers, including
 //! older versions, skip them.
 
+mod topic;
+
+pub(crate) use topic::Topic;
+
 use camino::{Utf8Path, Utf8PathBuf};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -60,6 +64,8 @@ pub(crate) enum Note {
     WaitsEnded { cleared: bool },
     /// A member's name, which etcd forgets when the member is removed.
     Member { id: String, name: String },
+    /// The topic of the preceding entry.
+    Topic(Topic),
 }
 
 impl Note {
@@ -76,6 +82,16 @@ struct NoteLine {
     note: Note,
 }
 
+/// Older releases ignore the topic.
+#[derive(Serialize, Deserialize)]
+struct EntryLine<E> {
+    #[serde(flatten)]
+    entry: E,
+    /// Not a [`Topic`], so that one of a newer release does not hide the entry.
+    #[serde(default, skip_serializing_if = "serde_json::Value::is_null")]
+    topic: serde_json::Value,
+}
+
 /// A handle to the log file.
 #[derive(Debug, Clone)]
 pub(crate) struct Journal {
@@ -89,8 +105,8 @@ impl Journal {
     }
 
     /// Appends an entry.
-    pub(crate) fn append(&self, entry: &Entry) -> io::Result<()> {
-        self.append_line(entry)
+    pub(crate) fn append(&self, entry: &Entry, topic: Option<Topic>) -> io::Result<()> {
+        self.append_line(&EntryLine { entry, topic: serde_json::json!(topic) })
     }
 
     pub(crate) fn append_note(&self, note: Note) -> io::Result<()> {
@@ -123,9 +139,12 @@ impl Journal {
             };
             for line in text.lines() {
                 if line.contains(about)
-                    && let Ok(entry) = serde_json::from_str(line)
+                    && let Ok(EntryLine::<Entry> { entry, topic }) = serde_json::from_str(line)
                 {
+                    let topic = serde_json::from_value(topic).ok().filter(|_| wants_notes);
+                    let note = topic.map(|topic| Note::Topic(topic).to_entry(entry.at));
                     entries.push(entry);
+                    entries.extend(note);
                 } else if wants_notes && let Ok(NoteLine { at, note }) = serde_json::from_str(line) {
                     entries.push(note.to_entry(at));
                 }
@@ -137,20 +156,23 @@ impl Journal {
     }
 }
 
-/// Keeps the `last` entries, the notes that end their waits, and each member's name.
+/// Keeps the `last` entries, their topics, the notes that end their waits, and each member's name.
 fn keep_newest(entries: &mut Vec<Entry>, last: usize) {
     let mut excess = entries.iter().filter(|entry| !entry.is_note()).count().saturating_sub(last);
     let mut named = BTreeSet::new();
     let mut is_waiting = false;
+    let mut has_kept_entry = false;
 
     entries.retain(|entry| match entry.note() {
         Some(Note::Member { id, .. }) => named.insert(id),
         Some(Note::Started | Note::WaitsEnded { .. }) => std::mem::take(&mut is_waiting),
+        Some(Note::Topic(_)) => has_kept_entry,
         None if excess > 0 => {
             excess -= 1;
             false
         }
         None => {
+            has_kept_entry = true;
             is_waiting |= entry.is_wait();
             true
         }
@@ -170,7 +192,7 @@ mod tests {
         let old = journal.read(None, 9).unwrap().remove(0);
         assert_eq!(old.reasons.len(), 0);
         let new = Entry { reasons: vec!["FromTheFuture".into()], ..old };
-        journal.append(&new).unwrap();
+        journal.append(&new, None).unwrap();
         assert_eq!(journal.read(Some("FromTheFuture"), 9).unwrap(), [new]);
     }
 
@@ -189,7 +211,7 @@ mod tests {
         };
         for act in ["first", "second"] {
             journal.append_note(member.clone()).unwrap();
-            journal.append(&wait(act)).unwrap();
+            journal.append(&wait(act), Some(Topic::UnmeasuredPeer)).unwrap();
             journal.append_note(ended.clone()).unwrap();
         }
 
@@ -197,7 +219,10 @@ mod tests {
         for (about, last, expected) in [("", 1, "second"), ("first", 9, "first")] {
             let read = journal.read(Some(&format!("{WITH_NOTES}{about}")), last).unwrap();
             let notes: Vec<_> = read.iter().map(Entry::note).collect();
-            assert_eq!(notes, [Some(member.clone()), None, Some(ended.clone())]);
+            assert_eq!(
+                notes,
+                [Some(member.clone()), None, Some(Note::Topic(Topic::UnmeasuredPeer)), Some(ended.clone())]
+            );
             assert_eq!(read[1], wait(expected));
         }
     }
@@ -213,7 +238,7 @@ mod tests {
             outcome: "done".into(),
             reasons: vec![],
         };
-        (0..400).for_each(|n| journal.append(&entry(n)).unwrap());
+        (0..400).for_each(|n| journal.append(&entry(n), None).unwrap());
         let size = |name: &str| std::fs::metadata(dir.path().join(name)).unwrap().len();
         assert!(size("decisions.log") + size("decisions.log.1") < 3 * MAX_BYTES);
         assert_eq!(journal.read(Some("act 398 "), 9).unwrap().len(), 1);

@@ -16,7 +16,7 @@ use crate::engine::health::BackupHealth;
 use crate::engine::pace::SETTLED_POLL_INTERVAL;
 use crate::engine::poller::{self, RestoreChecks};
 use crate::engine::{self, send_if_changed};
-use crate::journal::{Entry, Journal};
+use crate::journal::{Entry, Journal, Topic};
 use crate::metrics::{PublishedState, Stats};
 use crate::proto::Certificate;
 use crate::source;
@@ -212,11 +212,22 @@ impl Driver {
 
     /// Appends an entry to the decision log, which `e2d why` shows.
     fn record(&self, decision: &str, act: String, outcome: String, reason: Option<String>) {
+        self.record_with_topic(None, decision, act, outcome, reason);
+    }
+
+    fn record_with_topic(
+        &self,
+        topic: Option<Topic>,
+        decision: &str,
+        act: String,
+        outcome: String,
+        reason: Option<String>,
+    ) {
         let reasons = reason.into_iter().collect();
         let entry = Entry { at: jiff::Timestamp::now(), decision: decision.to_owned(), act, outcome, reasons };
 
         let journal = Journal::new(&self.context.engine.state_dir);
-        if let Err(error) = tokio::task::block_in_place(|| journal.append(&entry)) {
+        if let Err(error) = tokio::task::block_in_place(|| journal.append(&entry, topic)) {
             tracing::warn!(%error, reason = %Code::LocalWriteFailed, "failed to write the decision log");
         }
     }

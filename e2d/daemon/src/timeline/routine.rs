@@ -1,20 +1,10 @@
 //! Marks the rows that every healthy cluster logs. Failures and operator requests are never routine. Pure.
 
 use super::rows::{Row, State};
+use crate::journal::Topic;
 use crate::status::remedy;
 use e2d_core::base::code::Code;
 
-/// The beginnings of the messages of bookkeeping and periodic actions. The log does not record an action's kind.
-const ROUTINE_ACTIONS: [&str; 8] = [
-    "create node ID",
-    "save node state",
-    "commit to being an initial member",
-    "vote to bootstrap",
-    "run the startup check",
-    "take and verify a snapshot",
-    "verify snapshot",
-    "prune expired backups",
-];
 /// Any wait that is shorter than this is routine, such as one for an election.
 const BRIEF_SECONDS: u64 = 2;
 /// The same limit for harmless waits, and for those around a start of etcd.
@@ -26,7 +16,7 @@ const START_SECONDS: u64 = 4;
 pub(super) fn mark(rows: &mut [Row]) {
     relabel_stale_store_reads(rows);
 
-    let starts = rows.iter().filter(|row| row.state == State::Done && row.entry.act.starts_with("start etcd"));
+    let starts = rows.iter().filter(|row| row.state == State::Done && row.topic == Some(Topic::EtcdStart));
     let starts: Vec<_> = starts.map(Row::time).collect();
     for row in rows {
         let is_starting = starts.iter().any(|start| start.as_second().abs_diff(row.since.as_second()) <= START_SECONDS);
@@ -44,7 +34,7 @@ fn is_routine_action(row: &Row) -> bool {
         "operator" => false,
         // Copies etcd's member list to the backup store.
         "record" => true,
-        _ => ROUTINE_ACTIONS.iter().any(|prefix| row.entry.act.starts_with(prefix)),
+        _ => row.topic == Some(Topic::RoutineAction),
     }
 }
 
@@ -58,9 +48,8 @@ fn is_routine_wait(row: &Row, is_starting: bool) -> bool {
     is_shorter(row, if is_expected { SETTLING_SECONDS } else { BRIEF_SECONDS })
 }
 
-/// A new leader reports healthy members as unreachable until it has measured their traffic.
 fn is_unmeasured(row: &Row) -> bool {
-    has_code(row, Code::MemberUnreachable) && row.entry.act.contains("has not been measured yet")
+    row.topic == Some(Topic::UnmeasuredPeer)
 }
 
 /// At bootstrap, gossip announces the lineage before a node has polled the store again. The planner waits with
@@ -72,7 +61,7 @@ fn relabel_stale_store_reads(rows: &mut [Row]) {
     }
 
     for row in rows {
-        let lacks_lineage = has_code(row, Code::StoreNotShared) && row.entry.act.ends_with("not in this node's");
+        let lacks_lineage = row.topic == Some(Topic::UnreadLineage);
         // An older daemon logs no durations.
         let ended_untimed = row.state == State::Ended && row.seconds().is_none();
         if lacks_lineage && (is_shorter(row, SETTLING_SECONDS) || ended_untimed) {

@@ -1,6 +1,6 @@
 //! Turns one node's log into rows: one per wait, however often it was logged, and one per run of equal entries. Pure.
 
-use crate::journal::{Entry, Note};
+use crate::journal::{Entry, Note, Topic};
 use crate::status::names::is_id;
 use crate::status::text::duration;
 use e2d_core::plan::TRACKS;
@@ -52,6 +52,7 @@ pub(crate) struct Row {
     pub(crate) name: String,
     /// The newest of the row's entries.
     pub(crate) entry: Entry,
+    pub(super) topic: Option<Topic>,
     pub(crate) state: State,
     pub(crate) is_routine: bool,
     /// The time of the row's first entry.
@@ -113,16 +114,23 @@ fn ids(message: &str) -> impl Iterator<Item = &str> {
 /// equal entries. `is_partial` means that the node may have older entries than those in `log`.
 pub(super) fn build(name: &str, log: Vec<Entry>, is_partial: bool) -> Vec<Row> {
     let mut rows: Vec<Row> = Vec::new();
-    for entry in log {
+    let mut log = log.into_iter().peekable();
+    while let Some(entry) = log.next() {
         // A note gets no row, but may mark the end of earlier waits.
         if entry.is_note() {
             end_waits(&mut rows, &entry);
             continue;
         }
 
+        let topic = match log.peek().and_then(Entry::note) {
+            Some(Note::Topic(topic)) => Some(topic),
+            _ => Topic::of_released(&entry),
+        };
+
         // A wait that restarts right after it ended is the same wait, so reopen its row.
         if let Some(row) = rows.iter_mut().rfind(|row| row.is_resumed_by(&entry)) {
             row.entry = entry;
+            row.topic = topic;
             row.state = State::Waited;
             row.until = None;
             continue;
@@ -143,6 +151,7 @@ pub(super) fn build(name: &str, log: Vec<Entry>, is_partial: bool) -> Vec<Row> {
         rows.push(Row {
             name: name.to_owned(),
             entry,
+            topic,
             state,
             is_routine: false,
             since,
@@ -159,7 +168,7 @@ fn end_waits(rows: &mut [Row], note: &Entry) {
         Some(Note::WaitsEnded { cleared: true }) => (State::Cleared, Some(note.at)),
         Some(Note::WaitsEnded { cleared: false }) => (State::Ended, Some(note.at)),
         Some(Note::Started) => (State::Ended, None),
-        Some(Note::Member { .. }) | None => return,
+        Some(Note::Member { .. } | Note::Topic(_)) | None => return,
     };
 
     for row in rows.iter_mut().filter(|row| row.state == State::Waited) {

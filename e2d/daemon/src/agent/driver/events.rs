@@ -6,6 +6,7 @@ use crate::code::Code;
 use crate::engine::drill::Drilled;
 use crate::engine::poller::StorePoll;
 use crate::engine::progress::{self, DeltaProgress};
+use crate::journal::Topic;
 use crate::source::{Connection, Observation};
 use e2d_agent::continuity::{Compared, Comparison, Discontinuity, Finding, Method};
 use e2d_agent::lease::Response;
@@ -231,6 +232,6 @@ impl Driver {
         };
 
         self.agent.on_action_done(kind, result);
-        self.record(decision, action.to_string(), message, reason);
+        self.record_with_topic(Topic::of_action(action), decision, action.to_string(), message, reason);
     }
 }

@@ -2,7 +2,7 @@
 
 use super::Reconciler;
 use crate::code::Code;
-use crate::journal::{Entry, Journal};
+use crate::journal::{Entry, Journal, Topic};
 use crate::status::notes::Notes;
 use crate::status::waits::explain;
 use camino::Utf8Path;
@@ -47,10 +47,21 @@ fn summarize(line: &Line) -> (&'static str, Summary) {
 impl Reconciler {
     /// Appends an entry to the decision log.
     pub(super) fn record(&mut self, decision: &str, act: String, outcome: String, reason: Option<String>) {
+        self.record_with_topic(None, decision, act, outcome, reason);
+    }
+
+    pub(super) fn record_with_topic(
+        &mut self,
+        topic: Option<Topic>,
+        decision: &str,
+        act: String,
+        outcome: String,
+        reason: Option<String>,
+    ) {
         let reasons = reason.into_iter().collect();
         let entry = Entry { at: jiff::Timestamp::now(), decision: decision.to_owned(), act, outcome, reasons };
         // A slow disk must not block gossip, which shares this Tokio worker thread.
-        let written = tokio::task::block_in_place(|| self.log.journal.append(&entry));
+        let written = tokio::task::block_in_place(|| self.log.journal.append(&entry, topic));
         // Warn only once: on a full disk, every write fails.
         if let Err(error) = &written
             && !self.log.is_failing
@@ -78,7 +89,8 @@ impl Reconciler {
             if let Verdict::Wait(reason) = verdict {
                 let (code, message) = explain(&self.world, reason);
                 tracing::info!(waits = format!("{decision}: {message}"), reason = %code, "waiting");
-                self.record(decision, message, "waits".to_owned(), Some(code));
+                let topic = Topic::of_wait(&self.world, reason);
+                self.record_with_topic(topic, decision, message, "waits".to_owned(), Some(code));
             }
         }
     }

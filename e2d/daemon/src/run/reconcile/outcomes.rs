@@ -2,6 +2,7 @@
 
 use super::Reconciler;
 use crate::code::Code;
+use crate::journal::Topic;
 use crate::run::event::Outcome;
 use e2d_core::base::id::Epoch;
 use e2d_core::decision::action::{Action, Kind, StopReason};
@@ -95,7 +96,7 @@ impl Reconciler {
             None => self.world.on_action_succeeded(kind),
         }
         if !is_routine {
-            self.record(&decision, action.to_string(), message, reason);
+            self.record_with_topic(Topic::of_action(action), &decision, action.to_string(), message, reason);
         }
         self.finish_request(track, kind, outcome);
 

@@ -1,7 +1,7 @@
 //! Checks how logs become rows. Messages come from the planner's types, so that a rewording is noticed.
 
 use super::*;
-use crate::journal::Note;
+use crate::journal::{Note, Topic};
 use crate::timeline::Event;
 use e2d_core::base::id::{LineageId, MemberId, NodeId};
 use e2d_core::decision::action::Action;
@@ -86,6 +86,16 @@ fn bookkeeping_and_brief_waits_are_routine_but_failures_and_requests_are_not() {
         end(10, true),
     ];
     assert_eq!(shown(&log, None), ["failed", "done", "cleared after 3 s"]);
+}
+
+#[test]
+fn a_topic_makes_an_action_routine_whatever_its_message() {
+    let topic = Note::Topic(Topic::of_action(&Action::Prune).unwrap());
+    let log = [done(0, &"a reworded message"), topic.to_entry(at(0)), done(1, &"another action")];
+
+    let routine: Vec<bool> = summary(&log, None).rows.iter().map(|row| row.is_routine).collect();
+
+    assert_eq!(routine, [true, false]);
 }
 
 #[test]
