@@ -185,14 +185,25 @@ impl PlainCluster {
 
     /// Builds an e2d command without arguments on the machine of agent `n`, with etcd's binaries in `PATH`.
     pub fn e2d_command(&self, n: u8) -> Result<Command> {
+        self.command(n, &Parts::e2d()?)
+    }
+
+    /// Like [`Self::e2d_command`], in a mount namespace that `script` prepares.
+    pub fn e2d_command_with_mounts(&self, n: u8, script: &str) -> Result<Command> {
+        let mut unshare = self.command(n, "unshare".into())?;
+        unshare.args(["--mount", "sh", "-c", &format!("{script} && exec \"$@\""), "sh"]).arg(Parts::e2d()?);
+        Ok(unshare)
+    }
+
+    fn command(&self, n: u8, program: &Utf8Path) -> Result<Command> {
         let has_machine = usize::from(n) <= self.base.machines.len();
         let machine = self.base.network.node(if has_machine { n } else { Network::HUB });
         // Debian's etcd 3.4 has no `etcdutl`, so restores use the one from a newer version.
         let path = format!("{}:{}:/usr/bin:/bin", self.etcd_dir(), Parts::locate()?.etcd(EtcdVersion::DEFAULT)?);
 
-        let mut e2d = self.base.with_environment(machine.command(Parts::e2d()?));
-        e2d.env("PATH", path).env("AWS_EC2_METADATA_DISABLED", "true").current_dir(&self.base.dir);
-        Ok(e2d)
+        let mut command = self.base.with_environment(machine.command(program));
+        command.env("PATH", path).env("AWS_EC2_METADATA_DISABLED", "true").current_dir(&self.base.dir);
+        Ok(command)
     }
 
     /// Builds `e2d agent` with a data directory, but without endpoints, credentials or a store.

@@ -63,8 +63,9 @@ fn prove_epoch_ended(world: &World, lineage: &Lineage) -> Result<(Source, Vec<St
     }
 
     let mut evidence = loss::all_gone(world, lineage)?;
-    let (source, warning) = restore_point::latest(world, lineage)?;
+    // The challenge comes first: while a member is still uploading, the backups can look damaged.
     let unanswered_challenge = challenge::confirm(world, lineage, &[])?;
+    let (source, warning) = restore_point::latest(world, lineage)?;
 
     evidence.extend(unanswered_challenge);
     evidence.extend(warning);

@@ -69,3 +69,48 @@ pub fn others_keep_quorum(world: &World) -> bool {
         .filter(|node| serves(*node) && !health::is_leaving(world, *node));
     quorum::reached(staying.count(), health::voters(world).count())
 }
+
+/// Returns the revision at which a later epoch was restored from this member's, if that lacks the `last` write.
+#[must_use]
+pub fn restored_before(stored: &Lineage, membership: &Membership, last: Revision) -> Option<Revision> {
+    let source = stored.sources().find(|source| source.epoch == membership.epoch)?;
+    (stored.lineage == membership.lineage && source.revision < last).then_some(source.revision)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::id::{Digest, LineageId, MemberId, Nonce, SnapshotId};
+    use crate::state::lineage::tests::example;
+    use crate::state::lineage::{Claim, Source};
+
+    fn restored(from: &Lineage, revision: i64) -> Lineage {
+        let archive = SnapshotId(Digest([1; 32]));
+        let source = Some(Source { archive, epoch: from.epoch, revision: Revision(revision), bump: 0 });
+        from.next_epoch(Nonce(1), Claim { source, ..from.claim.clone() })
+    }
+
+    #[test]
+    fn a_restore_without_the_last_write_is_a_loss() {
+        let own = example();
+        let membership = Membership {
+            lineage: own.lineage,
+            epoch: own.epoch,
+            claim: own.claim.nonce,
+            cluster: own.cluster_id(),
+            member: MemberId(1),
+            archive: None,
+        };
+        let cases = [
+            ("no restore", own.clone(), None),
+            ("a complete restore", restored(&own, 20), None),
+            ("an early restore", restored(&own, 19), Some(Revision(19))),
+            ("two restores", restored(&restored(&own, 19), 500), Some(Revision(19))),
+            ("another lineage", Lineage { lineage: LineageId(9), ..restored(&own, 19) }, None),
+        ];
+
+        for (case, stored, expected) in cases {
+            assert_eq!(restored_before(&stored, &membership, Revision(20)), expected, "{case}");
+        }
+    }
+}

@@ -4,6 +4,7 @@ mod backups;
 mod bootstrap;
 mod bucket;
 mod cloud;
+mod containers;
 mod data_directory;
 mod diagnosis;
 mod faults;

@@ -114,20 +114,17 @@ impl Executor {
         }
 
         // A replacement that missed this node's extensions of its challenge may have restored an older state meanwhile.
-        if !was_backed_up && let Some(restored) = self.restored_without(&membership, local_revision).await {
+        if !was_backed_up
+            && let Some(store) = self.context.store.as_deref()
+            && let Ok(Some(stored)) = read_lineage(store).await
+            && let Some(restored) = shutdown::restored_before(&stored, &membership, local_revision)
+        {
             log_loss_once(Some(restored), "a new epoch was restored before this node had stored its last writes");
             return true;
         }
 
         liveness::record_shutdown(&self.context, world, local_revision, Some(local_revision)).await;
         true
-    }
-
-    /// Returns the revision at which the store's epoch was restored from this member's, if that is before `revision`.
-    async fn restored_without(&self, membership: &Membership, revision: Revision) -> Option<Revision> {
-        let stored = read_lineage(self.context.store.as_deref()?).await.ok()??;
-        let source = stored.sources().find(|source| source.epoch == membership.epoch)?;
-        (stored.lineage == membership.lineage && source.revision < revision).then_some(source.revision)
     }
 
     /// Returns the membership whose writes must be restorable. Fails for adopted data that cannot be backed up yet.
