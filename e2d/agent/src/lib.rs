@@ -10,6 +10,7 @@
 //! | [`lineage`] | what the next epoch is |
 //! | `plan` | the next step |
 //! | `assess` | whether the backups are current (S25) |
+//! | [`drill`] | which member's hash a drill trusts |
 //! | [`epochs`] | which epoch a time belongs to |
 //!
 //! This crate is internal: it exists so that the simulator can run it, and any release may change its items.
@@ -17,6 +18,7 @@
 mod assess;
 mod code;
 pub mod continuity;
+pub mod drill;
 pub mod epochs;
 mod events;
 pub mod lease;

@@ -9,6 +9,7 @@
 use crate::code::Code;
 use crate::restore::{Backup, Purpose, RestoreBackupError, milliseconds, standalone_launch};
 use camino::{Utf8Path, Utf8PathBuf};
+use e2d_agent::drill::{Votes, members_to_ask};
 use e2d_backup::delta::ReplayError;
 use e2d_backup::snapshot::{Compaction, DrillResult, DrillTimings};
 use e2d_core::base::id::{Digest, Revision};
@@ -121,28 +122,25 @@ pub(crate) enum ClusterHash {
 }
 
 impl ClusterHash {
-    /// Returns a hash that two members agree on, or else that of the first of the `others`. A corrupt member's data
-    /// equals its own snapshot, so `source` cannot decide alone.
+    /// Asks members for their hashes until [`Votes`] is decided. `source` is the member that the backup came from.
     pub(crate) async fn of_members(
         source: &Client,
         others: &[Client],
         revision: Revision,
         version: &str,
     ) -> Result<Self, DrillError> {
-        let first = Self::for_release(others.first().unwrap_or(source), revision, version).await?;
-        if others.len() < 2 {
-            return Ok(first);
-        }
+        let mut members = members_to_ask(source, others);
+        let first = Self::for_release(members.next().unwrap_or(source), revision, version).await?;
 
-        let mut dissenting = Vec::new();
-        for member in others[1..].iter().chain([source]) {
-            let Ok(hash) = Self::for_release(member, revision, version).await else { continue };
-            if hash == first || dissenting.contains(&hash) {
-                return Ok(hash);
+        let mut votes = Votes::new(first);
+        while !votes.is_decided()
+            && let Some(member) = members.next()
+        {
+            if let Ok(hash) = Self::for_release(member, revision, version).await {
+                votes.add(hash);
             }
-            dissenting.push(hash);
         }
-        Ok(first)
+        Ok(votes.trusted())
     }
 
     /// Returns a hash that a drill with this release of etcd can reproduce. For another release, it reads all keys.

@@ -3,7 +3,8 @@
 use super::deltas::DeltaWriter;
 use super::{Process, Work};
 use crate::agent::store::Snapshot;
-use crate::agent::{Mutant, Sim, invariants};
+use crate::agent::{COPY, Mutant, Sim, invariants};
+use e2d_agent::drill::{Votes, members_to_ask};
 use e2d_agent::{Assignments, Outcome};
 use e2d_core::base::id::{Digest, SnapshotId};
 use e2d_core::base::time::Moment;
@@ -170,12 +171,15 @@ impl Process {
         let own = self.serving_member(sim).ok_or("etcd does not answer")?;
         self.check_writable(sim)?;
 
-        // Two members that agree decide, or else another member than the snapshot's source.
         let cluster = &sim.clusters[self.cluster(sim)];
         let asks_others = !sim.is(Mutant::DrillAsksOwnMember);
         let others: Vec<_> =
             self.endpoints(sim).filter(|member| asks_others && *member != own && cluster.serves(*member)).collect();
-        let is_hash_corrupt = others.len() < 2 && cluster.members[others.first().copied().unwrap_or(own)].is_corrupt;
+
+        let mut hashes = members_to_ask(&own, &others).map(|member| cluster.members[*member].is_corrupt);
+        let mut votes = Votes::new(hashes.next().ok_or("no member answers")?);
+        hashes.for_each(|hash| votes.add(hash));
+        let is_hash_corrupt = votes.trusted();
 
         let snapshot =
             sim.store.snapshots.iter_mut().find(|snapshot| snapshot.id == id).ok_or("the snapshot is gone")?;
