@@ -35,6 +35,15 @@ pub struct NewEpoch {
     pub continues_previous: bool,
 }
 
+/// What the replica shows about a store that is empty.
+#[derive(Clone, Debug)]
+pub enum ReplicaLineage {
+    /// There is no replica, or it has no lineage object of this store.
+    None,
+    Found(Box<Recorded>),
+    Unreachable,
+}
+
 /// What an agent of one cluster knows about the epochs of its store.
 #[derive(Clone, Debug)]
 pub struct Epochs {
@@ -44,12 +53,14 @@ pub struct Epochs {
     is_stored: bool,
     /// A later epoch that the store has lost.
     lost: Option<Recorded>,
+    /// Whether the replica may have later epochs than `lost`.
+    may_have_unknown_epochs: bool,
 }
 
 impl Epochs {
     #[must_use]
     pub fn new(cluster: ClusterId, found: Option<Recorded>, is_stored: bool) -> Self {
-        Self { cluster, found, is_stored, lost: None }
+        Self { cluster, found, is_stored, lost: None, may_have_unknown_epochs: false }
     }
 
     /// Returns the epoch that the cluster may continue, or why it needs a new one.
@@ -76,9 +87,22 @@ impl Epochs {
         self.found.is_none()
     }
 
-    /// Adds what an earlier read or the replica shows. Its lineage continues, and no epoch number is used twice.
-    pub fn remember(&mut self, earlier: Option<Recorded>) {
-        let Some(earlier) = earlier else { return };
+    /// Adds what the replica and an earlier read show. Their lineage continues, and no epoch number is used twice.
+    pub fn remember(&mut self, replica: ReplicaLineage, last_seen: Option<Recorded>) {
+        let is_unreachable = matches!(replica, ReplicaLineage::Unreachable);
+
+        // The first lineage wins, and the replica accepts only its own.
+        if let ReplicaLineage::Found(copy) = replica {
+            self.add_if_lost(*copy);
+        }
+        if let Some(last_seen) = last_seen {
+            self.add_if_lost(last_seen);
+        }
+
+        self.may_have_unknown_epochs = is_unreachable && self.lost.is_some();
+    }
+
+    fn add_if_lost(&mut self, earlier: Recorded) {
         let is_lost = match self.previous() {
             Some(Recorded { lineage: known, .. }) => {
                 known.lineage == earlier.lineage.lineage && known.version() < earlier.lineage.version()
@@ -90,10 +114,17 @@ impl Epochs {
         }
     }
 
-    /// Returns the lowest number that a new epoch can have.
+    /// Returns the lowest number that a new epoch can have. `now` is in Unix milliseconds.
     #[must_use]
-    pub fn next_number(&self) -> Epoch {
-        self.previous().map_or(Epoch(1), |previous| previous.lineage.epoch.next())
+    pub fn next_number(&self, now: i64) -> Epoch {
+        let next = self.previous().map_or(Epoch(1), |previous| previous.lineage.epoch.next());
+        if !self.may_have_unknown_epochs {
+            return next;
+        }
+
+        // Backups must not wait for the replica (S23). Epochs begin less than once a second, so the Unix time exceeds
+        // every number that it has, even if another agent has skipped ahead before.
+        next.max(Epoch(u64::try_from(now / 1_000).unwrap_or_default()))
     }
 
     /// Returns the lineage object of a new epoch. `began_at` is in Unix milliseconds.

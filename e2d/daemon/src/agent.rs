@@ -9,7 +9,7 @@ mod event;
 mod master_keys;
 mod observe;
 mod opening;
-mod rival;
+mod saved;
 mod session;
 
 use crate::admin::{self, AdminService, AgentKeys, GossipSession, RevisionProbe};

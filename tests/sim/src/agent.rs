@@ -20,6 +20,7 @@ pub use setup::{Scenario, Setup};
 
 use crate::queue::Queue;
 use e2d_agent::Rival;
+use e2d_agent::lineage::Recorded;
 use e2d_core::base::id::{Epoch, NodeId};
 use e2d_core::base::time::Moment;
 use etcd::{Cluster, Histories};
@@ -55,8 +56,9 @@ struct Sim {
 struct Host {
     cluster: usize,
     process: Option<Box<Process>>,
-    /// The file in the agent's data directory.
+    /// The files in the agent's data directory.
     rival: Option<Rival>,
+    last_epoch: Option<Recorded>,
     /// `--replace-epoch`.
     replaced_epoch: Option<Epoch>,
     link: Link,

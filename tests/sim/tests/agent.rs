@@ -57,11 +57,12 @@ fn every_mutant_breaks_its_guarantee() {
         let expected = match mutant {
             Mutant::RivalForgottenOnRestart => "S30:",
             Mutant::DeltasAwaitSnapshot | Mutant::UploadsMeanHealth => "S25:",
-            Mutant::OneMemberDecides | Mutant::EpochStartsUnknown => "S28:",
+            Mutant::OneMemberDecides | Mutant::EpochStartsUnknown | Mutant::UnreachableReplicaIsEmpty => "S28:",
             Mutant::EveryGapIsKept | Mutant::PruningNeedsLease => "bounds:",
             Mutant::SlowRenewalCancelsSnapshot
             | Mutant::DrillAsksOwnMember
             | Mutant::RevisionsRiseAcrossEpochs
+            | Mutant::EpochForgottenOnRestart
             | Mutant::EmptiedStoreStartsLineage => "liveness:",
         };
 

@@ -8,7 +8,7 @@ mod steps;
 use super::event::{Event, SessionEvent, TaskResult};
 use super::master_keys::KeyFiles;
 use super::session::Session;
-use super::{Context, notify_systemd, observe, rival};
+use super::{Context, notify_systemd, observe, saved};
 use crate::admin::request::Request;
 use crate::agent_store::{self, Opened, Standing};
 use crate::code::Code;
@@ -53,7 +53,7 @@ pub(super) struct Driver {
     pruning: Slot<Result<(), String>>,
     /// The store as the last comparison read it.
     opened: Option<Opened>,
-    /// The last epoch that this process has seen in the store, which may lose it.
+    /// The last epoch that this agent has seen in the store, which may lose it.
     remembered: Option<Recorded>,
     /// What the shutdown has backed up.
     flushed: Option<Revision>,
@@ -85,13 +85,13 @@ impl Driver {
 
         let numbers = Stats { started: jiff::Timestamp::now(), records_changes: true, ..Stats::default() };
         let mut driver = Self {
-            agent: Agent::new(settings(&context), rival::load(&context.engine), context.engine.now()),
+            agent: Agent::new(settings(&context), saved::load_rival(&context.engine), context.engine.now()),
             session: None,
             lease_request: None,
             task: None,
             pruning: None,
             opened: None,
-            remembered: None,
+            remembered: saved::load_epoch(&context.engine),
             flushed: None,
             etcd_version: String::new(),
             outage: None,

@@ -6,7 +6,7 @@ use crate::engine::Engine;
 use crate::source::Connection;
 use crate::source::continuity::{self, Backups, changes};
 use e2d_agent::continuity::{Compared, Comparison, Finding, Method, StoredEpoch};
-use e2d_agent::lineage::Recorded;
+use e2d_agent::lineage::{Recorded, ReplicaLineage};
 use e2d_agent::{Code, Problem};
 use e2d_backup::catalogue;
 use e2d_core::state::epoch_log::Position;
@@ -16,7 +16,7 @@ use std::time::Duration;
 /// The replica never delays the backups for longer (S23).
 const REPLICA_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Also returns the store as it was read. `remembered` is the last epoch that this process has seen there.
+/// Also returns the store as it was read. `remembered` is the last epoch that this agent has seen there.
 pub(super) async fn compare(
     context: &Context,
     connection: &Connection,
@@ -30,10 +30,8 @@ pub(super) async fn compare(
     }
 
     let mut opened = observe::open_store(context, connection).await.map_err(|error| store_problem(context, &error))?;
-    opened.epochs.remember(remembered);
-    if opened.epochs.is_empty() {
-        opened.epochs.remember(read_replica(context).await);
-    }
+    let replica = if opened.epochs.is_empty() { read_replica(context).await } else { ReplicaLineage::None };
+    opened.epochs.remember(replica, remembered);
 
     let finding = match opened.epochs.current() {
         Ok(current) => {
@@ -67,10 +65,16 @@ async fn last_position(context: &Context, latest: &Recorded) -> Result<Option<Po
 }
 
 /// An emptied store continues its replica's lineage, because the replica would refuse a new one.
-async fn read_replica(context: &Context) -> Option<Recorded> {
-    let route = &context.engine.replica.as_ref()?.route;
-    let object = tokio::time::timeout(REPLICA_TIMEOUT, route.copied_lineage()).await.ok()?.ok()??;
-    Recorded::decode(&object).ok().filter(|copy| copy.lineage.is_agent())
+async fn read_replica(context: &Context) -> ReplicaLineage {
+    let Some(replica) = &context.engine.replica else { return ReplicaLineage::None };
+    let Ok(Ok(object)) = tokio::time::timeout(REPLICA_TIMEOUT, replica.route.copied_lineage()).await else {
+        return ReplicaLineage::Unreachable;
+    };
+
+    match object.map(|object| Recorded::decode(&object)) {
+        Some(Ok(copy)) if copy.lineage.is_agent() => ReplicaLineage::Found(Box::new(copy)),
+        _ => ReplicaLineage::None,
+    }
 }
 
 pub(super) fn store_problem(context: &Context, error: &AgentStoreError) -> Problem {

@@ -113,15 +113,17 @@ pub(crate) fn infer_lineage(contents: &Contents) -> Option<Lineage> {
 impl Opened {
     /// Starts the next epoch, unless the lineage object has changed since [`open`].
     pub(crate) async fn begin_epoch(&self, store: &dyn Store, epoch: &NewEpoch) -> Result<Recorded, AgentStoreError> {
+        let now = jiff::Timestamp::now().as_millisecond();
+
         // A lineage object that was lost or rolled back does not know all epochs, and two histories must not share one.
-        let mut number = self.epochs.next_number();
+        let mut number = self.epochs.next_number(now);
         for root in [snapshot::PREFIX, delta::PREFIX] {
             while let Some(used) = first_used_epoch(store, root, number).await? {
                 number = used.next();
             }
         }
 
-        let next = self.epochs.begin(epoch, number, jiff::Timestamp::now().as_millisecond(), rand::random);
+        let next = self.epochs.begin(epoch, number, now, rand::random);
         lineage::write(store, &next.log.encode(&next.lineage, OWNER), self.unchanged.clone()).await?;
         Ok(next)
     }

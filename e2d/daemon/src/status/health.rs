@@ -150,7 +150,7 @@ pub(super) fn stalled(age: u64) -> String {
 
 fn alarms(reply: &StatusReply) -> impl Iterator<Item = Health> {
     reply.alarms.iter().map(|alarm| {
-        // An agent repairs nothing, and its backups go on.
+        // An agent repairs nothing, and its backups continue.
         if reply.is_agent() && alarm == "NOSPACE" {
             return health(DEGRADED, Run::SourceFull, "etcd raised the NOSPACE alarm and rejects writes");
         }

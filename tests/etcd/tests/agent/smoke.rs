@@ -17,6 +17,8 @@ fn a_standby_continues_the_epoch_of_a_killed_writer() -> Result<()> {
     cluster.start_agent(2, NO_DRILLS)?;
     let standby = cluster.wait_healthy(2)?;
     ensure!(standby["role"] == "standby", "{standby}");
+    let decisions = cluster.via_agent(2, &["why"])?;
+    ensure!(decisions[0]["decision"] == "connect", "{decisions}");
 
     cluster.put("before", "1")?;
     cluster.wait_for_backup_of("before", "1")?;

@@ -2,7 +2,7 @@
 
 use super::etcd::{Cluster, MEMBERS};
 use super::process::Work;
-use super::{COPY, Event, Link, ORIGINAL, Scenario, Sim};
+use super::{COPY, Event, Link, ORIGINAL, Scenario, Sim, invariants};
 use rand::RngExt;
 use rand::seq::IndexedRandom;
 use std::ops::Range;
@@ -124,6 +124,7 @@ fn damage_store(sim: &mut Sim, fault: Fault) {
     }
     sim.store.reindex(&sim.histories);
     sim.ledger.damaged_at = Some(sim.now());
+    invariants::on_objects_lost(sim);
 }
 
 /// Returns a running cluster with other data than the original has from now on.
@@ -203,6 +204,7 @@ pub(super) fn schedule(sim: &mut Sim) -> Duration {
             }
             round.last_until(1500);
         }
+        Scenario::EmptiedStore if round.sim.rng.random() => round.empty_store_without_replica(),
         Scenario::EmptiedStore => {
             round.add(200..260, Fault::EmptyStore);
             round.restart_agents(200..260, 1..10);
@@ -254,6 +256,19 @@ impl Round<'_> {
 
     fn restart_agents(&mut self, at: Range<u64>, downtime: Range<u64>) {
         self.during(at, downtime, Fault::Kill, Fault::Start, 0..self.sim.setup.agents);
+    }
+
+    /// The first agent misses an epoch, and is the first to find the store empty.
+    fn empty_store_without_replica(&mut self) {
+        self.add(150..160, Fault::Kill(0));
+        self.add(170..180, Fault::Restore(Source::Nothing));
+        self.add(180..190, Fault::StartEtcd);
+
+        self.during(400..410, 60..90, Fault::Kill, Fault::Start, 1..self.sim.setup.agents);
+        self.add(410..420, Fault::ReplicaDown(true));
+        self.add(420..430, Fault::EmptyStore);
+        self.add(430..440, Fault::Start(0));
+        self.add(500..600, Fault::ReplicaDown(false));
     }
 
     fn source(&mut self, is_copy: bool) -> Source {

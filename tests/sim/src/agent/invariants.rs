@@ -38,8 +38,9 @@ pub(super) struct Ledger {
     pub(super) histories: usize,
     pub(super) last_fault_at: Moment,
     pub(super) damaged_at: Option<Moment>,
-    pub(super) has_copy_written: bool,
-    /// Whether the store was emptied while neither an agent nor the replica could tell its lineage.
+    pub(super) was_copy_the_writer: bool,
+    /// Whether S23's exception applies: an agent with a new data directory found the store empty and the replica
+    /// unreachable, just as in a new installation.
     pub(super) has_lost_lineage: bool,
     pub(super) epochs_begun: u64,
     /// The cluster whose agent last changed the store.
@@ -153,15 +154,21 @@ pub(super) fn on_backup(sim: &mut Sim, owner: Owner, session: u64, epoch: Epoch,
     facts.has_late_upload |= is_late && (!is_current || has_lost_lease);
     if sim.histories.contains(keys, furthest) {
         facts.furthest = Some(keys);
-    } else if !sim.histories.contains(furthest, keys)
-        && !facts.has_late_upload
-        && sim.ledger.damaged_at < Some(facts.began_at)
-    {
+    } else if !sim.histories.contains(furthest, keys) && !facts.has_late_upload {
         sim.breach("S28", &format!("epoch {epoch} has both {keys:?} and {furthest:?}"));
     }
 }
 
-/// S28: a corrupt member does not end an epoch that the other members continue.
+/// Later backups of an epoch must agree with those that the store still has.
+pub(super) fn on_objects_lost(sim: &mut Sim) {
+    for (epoch, facts) in &mut sim.ledger.epochs {
+        let snapshot = sim.store.newest_snapshot(*epoch).map(|snapshot| snapshot.keys);
+        let delta = sim.store.deltas_after(*epoch, Revision(0)).next_back().map(|delta| delta.keys);
+        facts.furthest = snapshot.into_iter().chain(delta).max_by_key(|keys| keys.revision);
+    }
+}
+
+/// S28: a corrupt member does not end an epoch that the other members continue, and no epoch number is used twice.
 pub(super) fn on_epoch(sim: &mut Sim, process: &Process, recorded: &Recorded) {
     let (epoch, host) = (recorded.lineage.epoch, process.owner.host);
     sim.note(|| format!("agent{host} begins epoch {epoch}, of history {}", recorded.log.history_of(epoch)));
@@ -182,8 +189,12 @@ pub(super) fn on_epoch(sim: &mut Sim, process: &Process, recorded: &Recorded) {
         sim.breach("S28", &format!("agent{host} ends a sound epoch because its member is corrupt"));
     }
 
-    let replica = sim.replica.lineage.as_ref().map(|copy| copy.lineage.lineage);
-    sim.ledger.has_lost_lineage |= sim.replica.is_down && replica.is_some_and(|copy| copy != recorded.lineage.lineage);
+    let replica = sim.replica.lineage.as_ref().map(|copy| &copy.lineage);
+    let is_in_replica = replica.is_some_and(|copy| copy.lineage == recorded.lineage.lineage && copy.epoch >= epoch);
+    if is_in_replica {
+        sim.breach("S28", &format!("agent{host} begins epoch {epoch}, which the replica already has"));
+    }
+
     sim.ledger.epochs_begun += 1;
     sim.ledger.epochs.insert(epoch, EpochFacts { began_at: sim.now(), furthest: None, has_late_upload: false });
 }
@@ -192,7 +203,7 @@ pub(super) fn on_epoch(sim: &mut Sim, process: &Process, recorded: &Recorded) {
 fn on_store_changed(sim: &mut Sim, host: usize) {
     sim.ledger.last_writer = sim.hosts[host].cluster;
     if sim.ledger.last_writer == COPY {
-        sim.ledger.has_copy_written = true;
+        sim.ledger.was_copy_the_writer = true;
         if sim.ledger.is_copy_warned {
             sim.breach("S30", "the copy's agent writes to the store, although it has seen the original's writer");
         }

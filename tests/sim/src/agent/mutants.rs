@@ -24,13 +24,17 @@ pub enum Mutant {
     RevisionsRiseAcrossEpochs,
     /// An emptied store gets a new lineage, which the replica refuses.
     EmptiedStoreStartsLineage,
+    /// A restart forgets the store's lineage.
+    EpochForgottenOnRestart,
+    /// An emptied store continues after the last epoch that one agent knows, although the replica may have later ones.
+    UnreachableReplicaIsEmpty,
     /// A time selects an epoch by the snapshots that are left.
     EpochStartsUnknown,
 }
 
 impl Mutant {
     /// Every mutant, with the scenario that exposes it.
-    pub const ALL: [(Self, Scenario); 11] = [
+    pub const ALL: [(Self, Scenario); 13] = [
         (Self::RivalForgottenOnRestart, Scenario::Rehearsal),
         (Self::SlowRenewalCancelsSnapshot, Scenario::ThinUplink),
         (Self::DeltasAwaitSnapshot, Scenario::FastCompaction),
@@ -41,6 +45,8 @@ impl Mutant {
         (Self::DrillAsksOwnMember, Scenario::CorruptMember),
         (Self::RevisionsRiseAcrossEpochs, Scenario::Restores),
         (Self::EmptiedStoreStartsLineage, Scenario::EmptiedStore),
+        (Self::EpochForgottenOnRestart, Scenario::EmptiedStore),
+        (Self::UnreachableReplicaIsEmpty, Scenario::EmptiedStore),
         (Self::EpochStartsUnknown, Scenario::Restores),
     ];
 

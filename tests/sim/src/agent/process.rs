@@ -110,7 +110,7 @@ impl Process {
             started: 0,
             task: None,
             opened: None,
-            remembered: None,
+            remembered: host.last_epoch.clone().filter(|_| !sim.is(Mutant::EpochForgottenOnRestart)),
             wakes_at: Moment::default(),
             lease_requested_at: Moment::default(),
             store_polls: 0,

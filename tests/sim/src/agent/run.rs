@@ -84,11 +84,11 @@ fn await_backups(sim: &mut Sim) -> u64 {
     replacements
 }
 
-/// Follows the hint of `StoreOfOtherHistory`, if a copy has written to the store and no agent dares to continue.
+/// Follows the hint of `StoreOfOtherHistory`, if a copy was the writer and no agent dares to continue.
 fn replace_epoch(sim: &mut Sim, cleared_at: Moment) -> bool {
     let is_blocked = sim.original_hosts().iter().all(|host| host.rival.is_some());
     let is_noticed = sim.now().since(cleared_at) > RESUME_TIMEOUT / 3;
-    if !(is_blocked && is_noticed && std::mem::take(&mut sim.ledger.has_copy_written)) {
+    if !(is_blocked && is_noticed && std::mem::take(&mut sim.ledger.was_copy_the_writer)) {
         return false;
     }
 

@@ -2,6 +2,7 @@
 
 use super::{Driver, requests};
 use crate::agent::event::{Event, Outcome, SessionEvent, TaskResult};
+use crate::agent::saved;
 use crate::code::Code;
 use crate::engine::drill::Drilled;
 use crate::engine::poller::StorePoll;
@@ -10,6 +11,7 @@ use crate::journal::Topic;
 use crate::source::{Connection, Observation};
 use e2d_agent::continuity::{Compared, Comparison, Discontinuity, Finding, Method};
 use e2d_agent::lease::Response;
+use e2d_agent::lineage::Recorded;
 use e2d_agent::{DeltaEvent, EtcdPoll, Problem};
 use e2d_core::base::time::Moment;
 use e2d_core::decision::action::{Action, Kind};
@@ -96,7 +98,7 @@ impl Driver {
             TaskResult::Compared(comparison, result) => {
                 let compared = result.map(|(compared, opened)| {
                     if let Some(opened) = opened {
-                        self.remembered = opened.epochs.latest().cloned().or(self.remembered.take());
+                        self.remember(opened.epochs.latest());
                         self.opened = Some(opened);
                     }
                     compared
@@ -106,8 +108,8 @@ impl Driver {
             }
             TaskResult::EpochBegun(result) => {
                 let failure = result.as_ref().as_ref().err().cloned();
-                let begun = result.map(|recorded| self.remembered.insert(recorded).lineage.clone());
-                self.agent.on_epoch_begun(begun);
+                self.remember(result.as_ref().as_ref().ok());
+                self.agent.on_epoch_begun(result.map(|recorded| recorded.lineage));
                 failure
             }
         };
@@ -116,6 +118,15 @@ impl Driver {
             tracing::warn!(error = message, reason, "cannot start writing backups; retrying");
             self.interrupt_queued(&message);
             self.record("writer", "start writing backups".to_owned(), message, Some(reason));
+        }
+    }
+
+    fn remember(&mut self, seen: Option<&Recorded>) {
+        let Some(seen) = seen else { return };
+        let is_known = self.remembered.as_ref().is_some_and(|known| known.lineage == seen.lineage);
+        if !is_known {
+            saved::save_epoch(&self.context.engine, seen);
+            self.remembered = Some(seen.clone());
         }
     }
 
@@ -142,6 +153,7 @@ impl Driver {
 
     fn on_connected(&mut self, connection: Connection) {
         tracing::info!(endpoint = connection.endpoint(), cluster = %connection.cluster(), "connected to etcd");
+        self.record("connect", format!("connect to etcd at {}", connection.endpoint()), "done".to_owned(), None);
         self.outage = None;
 
         self.agent.on_connected(connection.cluster(), connection.member());

@@ -3,7 +3,7 @@
 use super::{Driver, requests, spawn};
 use crate::agent::event::TaskResult;
 use crate::agent::session::Session;
-use crate::agent::{opening, rival};
+use crate::agent::{opening, saved};
 use crate::code::Code;
 use e2d_agent::continuity::Comparison;
 use e2d_agent::lineage::NewEpoch;
@@ -47,7 +47,7 @@ impl Driver {
             let outcome = format!("agent {name} backs up a different etcd in epoch {epoch}");
             self.record("writer", "stand by".to_owned(), outcome, Some(reason));
         }
-        rival::save(&self.context.engine, rival);
+        saved::save_rival(&self.context.engine, rival);
     }
 
     fn compare(&mut self, comparison: Comparison) {

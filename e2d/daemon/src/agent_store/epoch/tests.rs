@@ -1,6 +1,7 @@
 //! Tests of a store's ownership and epochs, and of retention across epochs.
 
 use super::*;
+use e2d_agent::lineage::ReplicaLineage;
 use e2d_backup::store::MemoryStore;
 use e2d_core::base::id::{Digest, Revision, SnapshotId};
 use e2d_core::base::id::{LineageId, NodeId};
@@ -79,7 +80,7 @@ async fn an_emptied_store_continues_only_its_own_clusters_lineage() {
     for (cluster, epoch) in [(CLUSTER, 5), (OTHER, 1)] {
         let store = store_with(&[]);
         let mut opened = open(&store, &Keys::default(), cluster, None).await.unwrap();
-        opened.epochs.remember(Some(earlier.clone()));
+        opened.epochs.remember(ReplicaLineage::None, Some(earlier.clone()));
 
         let next = opened.begin_epoch(&*store, &new_epoch()).await.unwrap().lineage;
 

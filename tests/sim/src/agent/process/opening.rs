@@ -7,7 +7,7 @@ use crate::agent::{Mutant, Sim, invariants};
 use e2d_agent::continuity::{
     Compared, Comparison, Discontinuity, Finding, Method, Opinion, StoredEpoch, judge_difference,
 };
-use e2d_agent::lineage::{Epochs, NewEpoch, Recorded};
+use e2d_agent::lineage::{Epochs, NewEpoch, Recorded, ReplicaLineage};
 use e2d_agent::{Checksum, Code, Problem};
 use e2d_core::base::id::{Epoch, Revision};
 use e2d_core::observe::Version;
@@ -25,9 +25,11 @@ pub(in crate::agent) enum TaskWork {
 pub(super) struct Opened {
     epochs: Epochs,
     version: Option<Version>,
+    /// Whether the replica was unreachable, and the host had never seen an epoch.
+    cannot_know_lineage: bool,
 }
 
-/// `Ok(None)` means that the comparison goes on.
+/// `Ok(None)` means that the comparison continues.
 type Progress = Result<Option<Finding>, &'static str>;
 
 impl Process {
@@ -87,22 +89,28 @@ impl Process {
         }
     }
 
-    fn open_store(&mut self, sim: &Sim) -> Result<&Epochs, &'static str> {
+    fn open_store(&mut self, sim: &mut Sim) -> Result<&Epochs, &'static str> {
         if !sim.reaches_store(self.owner.host) {
             return Err("the store is unreachable");
         }
 
         let mut epochs = Epochs::new(CLUSTER_ID, sim.store.recorded().cloned(), sim.store.lineage.is_some());
         if !sim.is(Mutant::EmptiedStoreStartsLineage) {
-            epochs.remember(self.remembered.clone());
-            if epochs.is_empty() && !sim.replica.is_down {
-                epochs.remember(sim.replica.lineage.clone());
-            }
+            let replica = if epochs.is_empty() { read_replica(sim) } else { ReplicaLineage::None };
+            epochs.remember(replica, self.remembered.clone());
+        }
+        if let Some(latest) = epochs.latest() {
+            self.remember(sim, latest);
         }
 
-        self.remembered = epochs.latest().cloned().or(self.remembered.take());
+        let cannot_know_lineage = sim.replica.is_down && sim.hosts[self.owner.host].last_epoch.is_none();
         let version = sim.store.lineage.as_ref().map(|(version, _)| version.clone());
-        Ok(&self.opened.insert(Opened { epochs, version }).epochs)
+        Ok(&self.opened.insert(Opened { epochs, version, cannot_know_lineage }).epochs)
+    }
+
+    fn remember(&mut self, sim: &mut Sim, seen: &Recorded) {
+        sim.hosts[self.owner.host].last_epoch = Some(seen.clone());
+        self.remembered = Some(seen.clone());
     }
 
     fn compare_checksum(&self, sim: &Sim, after: Revision, until: Revision, expected: Checksum) -> Finding {
@@ -222,7 +230,7 @@ impl Process {
     }
 
     fn begin_epoch(&mut self, sim: &mut Sim, mut epoch: NewEpoch) -> Result<Lineage, &'static str> {
-        let Opened { epochs, version } = self.opened.as_ref().ok_or("the store was not read")?;
+        let Opened { epochs, version, cannot_know_lineage } = self.opened.as_ref().ok_or("the store was not read")?;
         if !sim.reaches_store(self.owner.host) || sim.store.is_full || !self.passes_fence(sim) {
             return Err("cannot write the lineage object");
         }
@@ -232,14 +240,25 @@ impl Process {
 
         let last_delta = sim.store.deltas.values().next_back().map(|delta| delta.epoch);
         let last_used = sim.store.snapshots.last().map(|snapshot| snapshot.epoch).max(last_delta);
-        let number = epochs.next_number().max(last_used.unwrap_or_default().next());
         let began_at = (sim.now().0 / 1_000).cast_signed();
+        let number = epochs.next_number(began_at).max(last_used.unwrap_or_default().next());
+        sim.ledger.has_lost_lineage |= *cannot_know_lineage && sim.replica.lineage.is_some();
 
         epoch.continues_previous &= !sim.is(Mutant::EveryGapIsKept);
         let recorded: Recorded = epochs.begin(&epoch, number, began_at, || sim.rng.random());
         invariants::on_epoch(sim, self, &recorded);
         sim.store.lineage = Some((sim.store.next_version(), recorded.clone()));
-        Ok(self.remembered.insert(recorded).lineage.clone())
+        self.remember(sim, &recorded);
+        Ok(recorded.lineage)
+    }
+}
+
+fn read_replica(sim: &Sim) -> ReplicaLineage {
+    match &sim.replica.lineage {
+        _ if sim.replica.is_down && sim.is(Mutant::UnreachableReplicaIsEmpty) => ReplicaLineage::None,
+        _ if sim.replica.is_down && sim.setup.has_replica => ReplicaLineage::Unreachable,
+        Some(copy) => ReplicaLineage::Found(Box::new(copy.clone())),
+        None => ReplicaLineage::None,
     }
 }
 

@@ -41,6 +41,7 @@ impl Process {
     }
 
     pub(super) fn start_session(&mut self, sim: &mut Sim) {
+        sim.ledger.was_copy_the_writer |= self.cluster(sim) == COPY;
         self.started += 1;
         self.session = Some(Session {
             number: self.started,

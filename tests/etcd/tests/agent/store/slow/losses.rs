@@ -1,6 +1,7 @@
 //! What an operator learns when backups are lost, or are about to be.
 
 use super::{NO_DRILLS, assert_refused, back_up, empty_etcd, log_gate};
+use crate::oracle::State;
 use anyhow::{Result, ensure};
 use e2d_tests_etcd::Setup;
 
@@ -24,6 +25,38 @@ fn an_emptied_store_is_reported_with_a_higher_epoch() -> Result<()> {
         .allow("BackupsIncomplete", "the test empties the store")
         .allow("cancelled a snapshot", "the store has lost the lease too");
     cluster.finish(&gate)
+}
+
+/// S23
+#[test]
+fn a_replica_that_was_unreachable_accepts_the_backups_of_an_emptied_store() -> Result<()> {
+    let mut cluster = Setup::new("agent_wiped_offline", 1).plain()?;
+    let [store, replica, offline] = ["store", "replica", "offline"].map(|name| cluster.base.dir().join(name));
+    let replica_url = format!("file://{replica}/");
+    let flags = ["--snapshot-replica-url", &replica_url];
+    fs_err::create_dir(&replica)?;
+    back_up(&mut cluster, &flags, "before")?;
+
+    fs_err::remove_dir_all(&store)?;
+    fs_err::create_dir(&store)?;
+    fs_err::rename(&replica, &offline)?;
+    cluster.put("key", "during")?;
+    cluster.start_agent(1, &[&flags[..], &[NO_DRILLS]].concat())?;
+    cluster.wait_for_backup_of("key", "during")?;
+    cluster.stop_agent(1)?;
+
+    fs_err::rename(&offline, &replica)?;
+    back_up(&mut cluster, &flags, "after")?;
+
+    for (epoch, expected) in [("1", "before"), ("latest", "after")] {
+        let mut get = cluster.e2d_command(1)?;
+        get.args(["keys", "get", "key", "--epoch", epoch, "--snapshot-url", &replica_url]);
+        assert_eq!(e2d_testkit::run_command(&mut get)?.trim_end(), expected);
+    }
+
+    let etcd = State::of_etcd(&cluster, &cluster.endpoint(1), None)?;
+    State::of_restore(&cluster)?.assert_equals(&etcd, "the restore")?;
+    cluster.finish(&log_gate().allow("ReplicaFailed", "the replica's directory is missing"))
 }
 
 #[test]
