@@ -15,11 +15,12 @@ use std::time::Duration;
 const MAX_LAG: Duration = Duration::from_secs(28);
 /// A snapshot is overdue after this long, or after one snapshot interval if that is longer.
 const SNAPSHOT_PATIENCE: Duration = Duration::from_mins(15);
-/// The longest interval between audits. After an outage, the store may have lost objects.
-const MAX_AUDIT_AGE: Duration = Duration::from_mins(1);
+/// The intervals between audits. After a longer outage, the store may have lost objects unnoticed.
+const MAX_AUDIT_AGE: Duration = Duration::from_secs(10);
+const MAX_METERED_AUDIT_AGE: Duration = Duration::from_mins(1);
 const MAX_CANCELLATIONS: u32 = 2;
 /// The writer vouches for its etcd only if its last poll started less than this many intervals ago.
-const LIVE_POLLS: u32 = 3;
+pub(crate) const LIVE_POLLS: u32 = 3;
 
 impl Agent {
     /// Lists the problems that only an agent has. Without a connection, the driver knows the only one.
@@ -99,10 +100,18 @@ impl Agent {
             return Some(pending("this epoch has no verified snapshot yet"));
         }
 
-        let session = self.session.as_ref().filter(|session| session.has_audit_failed)?;
+        // Another agent may have begun a new epoch by now.
+        if self.election.valid_until() <= Some(self.world.now) {
+            return Some(pending("waiting for the backup store to renew the writer's lease"));
+        }
+        self.is_audit_overdue().then(|| pending("checking that the store still has the backups"))
+    }
+
+    pub(crate) fn is_audit_overdue(&self) -> bool {
+        let Some(session) = self.session.as_ref().filter(|session| session.has_audit_failed) else { return false };
         let audited_at = session.audited.map_or(session.started_at, |seen| seen.at);
-        let is_overdue = self.world.now.since(audited_at) > MAX_AUDIT_AGE;
-        is_overdue.then(|| pending("checking that the store still has the backups"))
+        let max_age = if self.settings.is_metered { MAX_METERED_AUDIT_AGE } else { MAX_AUDIT_AGE };
+        self.world.now.since(audited_at) > max_age
     }
 
     fn auth_problem(&self) -> Option<Problem> {
@@ -157,7 +166,8 @@ impl Agent {
         let complete_at = connection.backlog.complete_at();
         let lag = self.world.now.since(complete_at.unwrap_or(connection.at));
         if lag <= MAX_LAG + self.settings.delta_interval {
-            return complete_at.is_none().then(|| pending("catching up with etcd"));
+            let is_confirmed = complete_at.is_some() && connection.confirmed_epoch == Some(self.epoch());
+            return (!is_confirmed).then(|| pending("catching up with etcd"));
         }
 
         if self.trail().is_some() && self.confirmed_revision().is_none() {

@@ -82,6 +82,7 @@ impl Agent {
             position: None,
             first_revision: None,
             backlog: Backlog::default(),
+            confirmed_epoch: None,
             knowledge: None,
             witness: None,
             fruitless_comparisons: 0,
@@ -107,7 +108,7 @@ impl Agent {
         let EtcdPoll { started_at: at, term, position, size, members, has_corrupt_alarm, full } = poll;
         let Some(connection) = &mut self.connection else { return };
         connection.position = Some(Seen { value: position, at });
-        connection.first_revision.get_or_insert(position.revision);
+        connection.first_revision.get_or_insert(Seen { value: position.revision, at: self.world.now });
 
         // No decision of an agent depends on etcd's leader, and no admin call is relayed to it.
         let status = Status { leader: None, term, index: position.index, revision: position.revision, learner: false };

@@ -218,7 +218,7 @@ impl Agent {
         }
 
         let is_writer = self.election.term().is_some();
-        let backed_up = self.backed_up().filter(|_| self.writes());
+        let backed_up = self.backed_up().filter(|_| self.writes() && !self.is_audit_overdue());
         let missing = stop.revision.filter(|revision| is_writer && backed_up < Some(*revision));
         let can_flush = self.connection.is_some() && now.since(stop.at) < FLUSH_TIMEOUT;
         (missing.is_none() || !can_flush).then_some(Step::StopWriting { backed_up, missing })

@@ -95,9 +95,11 @@ pub(crate) struct Connection {
     pub(crate) member: MemberId,
     /// The latest linearizable poll.
     pub(crate) position: Option<Seen<Position>>,
-    /// The revision of the first poll. If etcd is a copy, only later revisions can differ from the original's.
-    pub(crate) first_revision: Option<Revision>,
+    /// The revision of the first poll, and when that ended. Only later revisions of a copy can differ from the original's.
+    pub(crate) first_revision: Option<Seen<Revision>>,
     pub(crate) backlog: Backlog,
+    /// The last epoch that had this etcd's writes. The backlog says nothing about a later one.
+    pub(crate) confirmed_epoch: Option<Epoch>,
     pub(crate) knowledge: Option<Knowledge>,
     /// The last writer that was backing up a live etcd during this connection.
     pub(crate) witness: Option<Witness>,
@@ -113,6 +115,8 @@ pub(crate) struct Witness {
     pub(crate) writer: Rival,
     pub(crate) source: Source,
     pub(crate) seen_at: Moment,
+    /// The writer polled its etcd after this time.
+    pub(crate) polled_after: Moment,
 }
 
 #[derive(Clone, Copy, Debug)]

@@ -44,6 +44,15 @@ fn regression_seeds_pass() {
         (4049, "a copy has the keys of a backup from before it was made"),
         (5560, "an epoch begins during a standby's long comparison"),
         (7370, "an old backup clears a copy's rival"),
+        (30_472, "a standby's long comparison ends in an outage"),
+        (33_887, "a standby cannot compare its etcd with a copy's new epoch"),
+        (37_128, "a copy is far ahead of the writer's etcd"),
+        (38_181, "a writer stops after an outage in which the store lost a delta"),
+        (45_109, "another epoch begins while the writer waits for its renewal"),
+        (58_332, "a directory loses a delta just before a short outage"),
+        (71_240, "an idle copy is the writer, and has nothing to write"),
+        (87_142, "a store is emptied after a rival's epoch, and starts again at epoch 1"),
+        (87_563, "a standby's comparison fails many times on a full disk"),
     ];
 
     for (seed, case) in seeds {

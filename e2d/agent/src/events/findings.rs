@@ -16,6 +16,8 @@ const MIN_COMPARE_DELAY: Duration = Duration::from_secs(5);
 const MAX_COMPARE_DELAY: Duration = Duration::from_hours(1);
 /// The delay is also at least this multiple of the comparison's duration, because it loads etcd and the store.
 const COMPARE_IDLE_FACTOR: u32 = 10;
+/// The longest delay after a comparison that failed quickly.
+const MAX_RETRY_DELAY: Duration = Duration::from_mins(5);
 
 impl Agent {
     /// Records the result of [`Step::Compare`](crate::Step::Compare). Returns why a writer cannot start, if it cannot.
@@ -33,7 +35,7 @@ impl Agent {
                 } else if let Some(trail) = self.trail() {
                     self.learn(None, Verdict::Unprovable(Trail { checksum: None, ..trail }));
                 }
-                self.postpone_comparison(task);
+                self.schedule_comparison(task, delay_after_error);
                 return term.map(|_| self.fail_to_open(problem));
             }
         };
@@ -77,8 +79,8 @@ impl Agent {
         };
         self.learn(None, verdict);
 
-        // An agent of this etcd has replaced the rival's epoch.
-        let is_replaced = self.rival.as_ref().is_some_and(|rival| rival.epoch < self.epoch());
+        // An agent of this etcd has replaced the rival's epoch. In an emptied store, its number can be lower.
+        let is_replaced = self.rival.as_ref().is_some_and(|rival| rival.epoch != self.epoch());
         let has_matched = matches!(finding, Finding::Continues(_)) && self.matched_chain(task.checksum).is_some();
         if has_matched && is_replaced && self.rival_evidence().is_none() {
             self.rival = None;
@@ -91,7 +93,7 @@ impl Agent {
     }
 
     fn first_revision(&self) -> Option<Revision> {
-        self.connection.as_ref()?.first_revision
+        self.connection.as_ref()?.first_revision.map(|seen| seen.value)
     }
 
     fn with_known_break(&self, finding: Finding, stored: Option<&StoredEpoch>) -> Finding {
@@ -187,6 +189,11 @@ impl Agent {
     }
 
     fn postpone_comparison(&mut self, task: Task) {
+        self.schedule_comparison(task, Duration::max);
+    }
+
+    /// `choose_delay` gets the exponential backoff, and the idle time that the comparison's duration calls for.
+    fn schedule_comparison(&mut self, task: Task, choose_delay: fn(Duration, Duration) -> Duration) {
         let (now, epoch) = (self.world.now, task.epoch);
         let Some(connection) = &mut self.connection else { return };
         if connection.compare_at.0 != epoch {
@@ -194,7 +201,8 @@ impl Agent {
         }
 
         let backoff = MIN_COMPARE_DELAY.saturating_mul(2_u32.saturating_pow(connection.fruitless_comparisons));
-        let delay = backoff.max(now.since(task.started_at) * COMPARE_IDLE_FACTOR).min(MAX_COMPARE_DELAY);
+        let idle_time = now.since(task.started_at) * COMPARE_IDLE_FACTOR;
+        let delay = choose_delay(backoff, idle_time).min(MAX_COMPARE_DELAY);
         connection.fruitless_comparisons = connection.fruitless_comparisons.saturating_add(1);
         connection.compare_at = (epoch, now + delay);
     }
@@ -228,4 +236,9 @@ impl Agent {
             (Err(problem), _) => drop(self.fail_to_open(problem)),
         }
     }
+}
+
+/// An error leaves a standby degraded, so it tries again sooner than after a comparison that only proved nothing.
+fn delay_after_error(backoff: Duration, idle_time: Duration) -> Duration {
+    backoff.min(idle_time.max(MAX_RETRY_DELAY))
 }

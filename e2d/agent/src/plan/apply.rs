@@ -1,7 +1,9 @@
 //! Derives the state that depends on several observations, and records the steps that are taken.
 
 use super::{EndCause, Step};
+use crate::assess::LIVE_POLLS;
 use crate::continuity::{Knowledge, Proof, Trail, Verdict};
+use crate::lease::LEASE_DURATION;
 use crate::state::{Agent, Opening, Session, Task, UnfinishedSnapshot, Witness};
 use crate::{Report, Rival};
 use e2d_core::decision::action::Kind;
@@ -43,12 +45,14 @@ impl Agent {
 
         // An agent connects to another cluster than the store's only with `--accept-cluster-id`, which is consent.
         if let (Some(connection), Some(source)) = (&mut self.connection, source)
-            && writer.written_after >= Some(connection.at)
+            && let Some(written_after) = writer.written_after.filter(|at| *at >= connection.at)
             && cluster == Some(connection.cluster)
             && connection.witness.as_ref().is_none_or(|known| known.seen_at != seen_at)
         {
             let writer = Rival { name: writer.name.to_owned(), epoch };
-            connection.witness = Some(Witness { writer, source, seen_at });
+            // A report that takes longer than the lease to arrive conflicts with the next writer's.
+            let polled_after = written_after - LEASE_DURATION - self.settings.poll_interval * LIVE_POLLS;
+            connection.witness = Some(Witness { writer, source, seen_at, polled_after });
         }
     }
 
@@ -63,13 +67,15 @@ impl Agent {
     /// Returns a writer that has backed up another etcd while this agent's etcd was running.
     pub(crate) fn rival_evidence(&self) -> Option<&Rival> {
         let connection = self.connection.as_ref()?;
-        let Witness { writer, source, seen_at } = connection.witness.as_ref()?;
+        let Witness { writer, source, seen_at, polled_after } = connection.witness.as_ref()?;
 
         let is_elsewhere =
             connection.position.is_some_and(|own| own.at > *seen_at && !own.value.may_follow(source.position));
+        let is_writer_behind =
+            connection.first_revision.is_some_and(|own| own.at < *polled_after && own.value > source.position.revision);
         let has_other_keys =
             matches!(self.verdict_on(writer.epoch), Some(Verdict::Broken(why)) if why.is_other_history());
-        (is_elsewhere || has_other_keys).then_some(writer)
+        (is_elsewhere || is_writer_behind || has_other_keys).then_some(writer)
     }
 
     fn track_backlog(&mut self) {
@@ -82,6 +88,7 @@ impl Agent {
         }
         if let Some(revision) = confirmed {
             connection.backlog.observe_backups(epoch, revision, now);
+            connection.confirmed_epoch = Some(epoch);
         }
     }
 
