@@ -1,5 +1,6 @@
 //! T4, S3, S15: deltas reproduce every revision between snapshots, and a graceful stop loses no write.
 
+use crate::exports::served_keys;
 use crate::fixture::{Cluster, WAIT_TIMEOUT, base_log_gate};
 use anyhow::{Context as _, Result, bail, ensure};
 use camino::Utf8Path;
@@ -212,6 +213,7 @@ async fn graceful_stop_backs_up_every_write() -> Result<()> {
     let args =
         ["restore", "--snapshot-url", &store, "--into", dir.as_str(), "--etcd-bin-dir", bin_dir.as_str(), "--yes"];
     cluster.assert_prints(0, &args, &["plus deltas to revision 301"])?;
+    assert_eq!(served_keys(&cluster, "restored")?[0]["version"], 300);
     cluster.finish(&base_log_gate())
 }
 

@@ -24,12 +24,17 @@ fn json(cluster: &Cluster, command: &str) -> Result<Value> {
 }
 
 /// Restores a file with etcdutl, and returns the keys that a plain etcd serves after a write.
-fn served_keys(cluster: &Cluster, file: &str) -> Result<Value> {
+fn exported_keys(cluster: &Cluster, file: &str) -> Result<Value> {
+    cluster.sh(0, &format!("rm -rf plain && etcdutl snapshot restore {file} --data-dir plain"))?;
+    served_keys(cluster, "plain")
+}
+
+/// Starts a plain etcd on a data directory, writes to it, and returns its keys that start with `k`.
+pub(crate) fn served_keys(cluster: &Cluster, data_dir: &str) -> Result<Value> {
     let script = format!(
         "set -e
-        etcdutl snapshot restore {file} --data-dir plain >&2
         url=http://$E2D_HOST:12379
-        etcd --data-dir plain --heartbeat-interval 10 --election-timeout 100 --listen-client-urls $url \
+        etcd --data-dir {data_dir} --heartbeat-interval 10 --election-timeout 100 --listen-client-urls $url \
             --advertise-client-urls $url --listen-peer-urls http://$E2D_HOST:12380 >&2 &
         trap 'kill $!; wait' EXIT
         etcdctl --endpoints $url --dial-timeout 1m --command-timeout 1m put written 1 >&2
@@ -50,7 +55,7 @@ fn an_export_has_the_requested_deltas_or_names_what_it_leaves_out() -> Result<()
     let warning = String::from_utf8(bare.stderr)?;
     cluster.sh(0, warning.split('`').nth(1).context("the export suggests no command")?)?;
     let live: Value = serde_json::from_str(&cluster.etcdctl(0, &["get", "k", "--prefix", "-w", "json"])?)?;
-    assert_eq!(served_keys(&cluster, "bare.db.latest")?, live["kvs"]);
+    assert_eq!(exported_keys(&cluster, "bare.db.latest")?, live["kvs"]);
 
     // The time of a delta has a resolution of one second.
     let at = Timestamp::from_second(written_at.as_second() + 1)?;
@@ -63,7 +68,9 @@ fn an_export_has_the_requested_deltas_or_names_what_it_leaves_out() -> Result<()
         [("newest --revision 3".to_owned(), 3), (format!("--at {at}"), 4), (format!("{id} --with-deltas"), 5)]
     {
         let report = json(&cluster, &format!("e2d snapshot export {flags} --to {revision}.db --output json"))?;
-        cluster.sh(0, &format!("etcdutl snapshot restore {revision}.db --data-dir {revision}.etcd"))?;
+        let live = cluster.etcdctl(0, &["get", "k", "--prefix", "-w", "json", &format!("--rev={revision}")])?;
+        assert_eq!(exported_keys(&cluster, &format!("{revision}.db"))?, serde_json::from_str::<Value>(&live)?["kvs"]);
+
         let status = json(&cluster, &format!("etcdutl snapshot status {revision}.db -w json"))?;
         ensure!(report["revision"] == revision && status["revision"] == revision, "{flags}: {report} {status}");
     }

@@ -2,6 +2,7 @@
 
 mod slow;
 
+use crate::exports::served_keys;
 use crate::fixture::{Cluster, WAIT_TIMEOUT, base_log_gate};
 use crate::replicas::put;
 use anyhow::{Result, bail, ensure};
@@ -139,7 +140,7 @@ fn hints_lead_to_an_unverified_snapshot_and_never_to_discarded_writes() -> Resul
     let mut cluster = with_three_deltas("gap-hints")?;
     cluster.run_ok(0, &["restore", "--revision=3", "--cluster", "--yes"])?;
     cluster.wait_status(0, "a snapshot", |status| status["store"]["newest_epoch"] == 2)?;
-    put(&cluster, "k", "later")?;
+    let last_write = put(&cluster, "k", "later")?;
     cluster.stop(0)?;
     cluster.sh(0, "rm store/archives/*2/*.check")?;
 
@@ -149,6 +150,7 @@ fn hints_lead_to_an_unverified_snapshot_and_never_to_discarded_writes() -> Resul
     let [verify, "--revision 3"] = commands[..] else { bail!("{refusal}") };
 
     cluster.sh(0, &format!("{verify} && e2d restore --into copy --yes"))?;
+    assert_eq!(served_keys(&cluster, "copy")?[0]["mod_revision"], last_write);
     cluster.finish(&base_log_gate().allow("quarantined etcd data", "a restore replaces the data"))
 }
 

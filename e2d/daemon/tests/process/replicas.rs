@@ -1,5 +1,6 @@
 //! The backup replica, and the runbook for the loss of a region.
 
+use crate::exports::served_keys;
 use crate::fixture::{Cluster, base_log_gate};
 use anyhow::{Context as _, Result, ensure};
 use e2d_core::base::id::Digest;
@@ -112,6 +113,7 @@ fn a_failing_replica_is_reported_and_catches_up() -> Result<()> {
     ensure!(test.read("keys get k")?.contains("after"));
     ensure!(test.read(&format!("keys get k --revision {during}"))?.contains("during"));
     test.read("restore --into restored --yes")?;
+    ensure!(served_keys(cluster, "restored")?[0]["mod_revision"].as_i64() > Some(during));
     test.finish(&base_log_gate().allow("ReplicaFailed", "the replica denies access on purpose"))
 }
 

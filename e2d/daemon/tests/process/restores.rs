@@ -45,7 +45,7 @@ fn restore_into_makes_a_copy_that_e2d_can_run() -> Result<()> {
     let has_key = |cluster: &Cluster| -> Result<()> {
         cluster.wait_health(0, "healthy")?;
         ensure!(cluster.value(0, "key")? == "value");
-        Ok(())
+        cluster.etcdctl(0, &["put", "written", "1"]).map(drop)
     };
     let preview = cluster.sh(0, "e2d restore --into copy --yes")?;
     let labels: Vec<&str> = preview.lines().filter_map(|line| line.split(' ').next()).collect();

@@ -72,6 +72,7 @@ fn plain_etcd_serves_a_restored_snapshot() -> Result<()> {
         let old = get(&format!("get key-19 --rev={revision}")).err().map(|error| error.to_string());
         ensure!(old.is_some_and(|error| error.contains("compacted")), "the earlier revisions are not compacted");
         ensure!(get("get key- --prefix --keys-only")?.matches("key-").count() == 20);
+        machine.etcdctl(&[], "put written 1")?;
         plain.stop(WAIT_TIMEOUT)?;
         machine.passed(&log_gate())?;
     }

@@ -4,11 +4,13 @@
 
 use anyhow::{Context as _, Result, bail, ensure};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use e2d_testkit::{Network, Process, wait_for};
+use camino::Utf8Path;
+use e2d_testkit::{Network, Process, run_command, wait_for};
 use e2d_tests_etcd::{PlainCluster, WAIT_TIMEOUT};
 use etcd_client::{Client, GetOptions};
 use serde_json::Value;
 use std::collections::BTreeMap;
+use std::process::Command;
 use std::time::Duration;
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(2);
@@ -101,18 +103,32 @@ impl State {
     pub(crate) fn of_restore_with(cluster: &PlainCluster, etcd_flags: &[&str]) -> Result<Self> {
         let dir = cluster.base.dir().join("restored");
         let report = cluster.via_store(&["restore", "--into", dir.as_str(), "--yes"])?;
+        Ok(Self { revision: number(&report["revision"])?, ..Self::of_data_dir(cluster, &dir, etcd_flags)? })
+    }
 
+    /// Like [`Self::of_restore`], for an exported file in the test's directory.
+    pub(crate) fn of_export(cluster: &PlainCluster, file: &str) -> Result<Self> {
+        let dir = cluster.base.dir().join("restored");
+        let mut etcdutl = Command::new(cluster.etcd_dir().join("etcdutl"));
+        etcdutl.args(["snapshot", "restore", file, "--data-dir", dir.as_str()]);
+        run_command(etcdutl.current_dir(cluster.base.dir()))?;
+
+        Self::of_data_dir(cluster, &dir, &[])
+    }
+
+    /// Starts etcd on a data directory, reads the keys, writes one, and deletes the directory.
+    pub(crate) fn of_data_dir(cluster: &PlainCluster, dir: &Utf8Path, etcd_flags: &[&str]) -> Result<Self> {
         let mut etcd = cluster.base.network().node(Network::HUB).command(cluster.etcd_dir().join("etcd"));
         etcd.args(["--data-dir", dir.as_str(), "--heartbeat-interval=10", "--election-timeout=100"]).args(etcd_flags);
         let etcd = Process::spawn("restored", &mut etcd, &dir.with_extension("log"))?;
-        let keys = Self::of_etcd(cluster, "http://127.0.0.1:2379", None)?.keys;
+        let state = Self::of_etcd(cluster, "http://127.0.0.1:2379", None)?;
         wait_for(WAIT_TIMEOUT, "the restored etcd to accept a write", || {
             request(cluster, "http://127.0.0.1:2379", async |mut client| Ok(client.put("written", "", None).await?))
         })?;
 
         drop(etcd);
         fs_err::remove_dir_all(dir)?;
-        Ok(Self { revision: number(&report["revision"])?, keys })
+        Ok(state)
     }
 
     pub(crate) fn assert_equals(&self, etcd: &Self, what: &str) -> Result<()> {

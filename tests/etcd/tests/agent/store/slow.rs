@@ -4,6 +4,7 @@ mod epochs;
 mod keys;
 mod losses;
 mod owners;
+mod space;
 
 use super::{NO_DRILLS, back_up, checksums, log_gate};
 use anyhow::{Result, bail, ensure};

@@ -1,6 +1,7 @@
 //! Reading and pruning epochs whose revisions overlap, and a change of writer within one epoch.
 
 use super::{NO_DRILLS, assert_refused, back_up, empty_etcd, log_gate, words};
+use crate::oracle::State;
 use anyhow::{Context as _, Result, ensure};
 use e2d_testkit::{Parts, run_command};
 use e2d_tests_etcd::{PlainCluster, Setup};
@@ -57,6 +58,10 @@ fn readers_never_mix_epochs_with_the_same_revisions() -> Result<()> {
     let restored = e2d("restore --into copy --yes")?;
     ensure!(restored["epoch"] == 2 && restored["after"].to_string().contains("1000000004"), "{restored}");
     e2d("snapshot verify --drill")?;
+
+    assert_eq!(State::of_export(&cluster, "old.db")?.revision, 4);
+    assert_eq!(State::of_export(&cluster, "new.db")?.revision, 2);
+    assert_eq!(State::of_data_dir(&cluster, &cluster.base.dir().join("copy"), &[])?.revision, 1_000_000_004);
 
     let mut history = Command::new(Parts::e2d()?.with_file_name("control-plane"));
     history.args(["history", "--epoch", "1"]).args(cluster.store_flags());
@@ -140,6 +145,7 @@ fn an_emptied_etcd_never_prunes_the_last_good_backups() -> Result<()> {
     ensure!(e2d("snapshot prune --delete-epoch 2 --yes")?["segments"] == 1);
     ensure!(cluster.base.snapshot_files(2)?.is_empty());
     ensure!(e2d("snapshot export --with-deltas --epoch 1 --to good.db")?["revision"] == 2);
+    assert_eq!(State::of_export(&cluster, "good.db")?.revision, 2);
     cluster.finish(&log_gate())
 }
 
