@@ -59,13 +59,15 @@ pub(crate) async fn measure(run: &Run, record: &mut Record, is_trial: bool) -> R
         scale.runs = runs;
     }
 
-    Box::pin(failures::writes_lost(run, record, &scale)).await?;
-    Box::pin(failures::failover(run, record, scale.runs, 0)).await?;
+    Box::pin(load::memory_while_catching_up(run, record, &scale)).await?;
+    Box::pin(load::memory_under_writes(run, record, &scale)).await?;
+    Box::pin(load::memory_by_size(run, record, &scale)).await?;
     Box::pin(failures::failover(run, record, 1, scale.databases_mb.last().copied().unwrap_or_default())).await?;
     Box::pin(load::throughput(run, record, &scale)).await?;
-    Box::pin(load::memory_by_size(run, record, &scale)).await?;
-    Box::pin(load::memory_under_writes(run, record, &scale)).await?;
-    Box::pin(load::memory_while_catching_up(run, record, &scale)).await?;
+
+    // These take an hour, and mostly wait.
+    Box::pin(failures::failover(run, record, scale.runs, 0)).await?;
+    Box::pin(failures::writes_lost(run, record, &scale)).await?;
     Box::pin(cost::measure(run, record, &scale)).await
 }
 
