@@ -34,6 +34,7 @@ jobs:
           - packages
           - provision
           - lifecycle
+          - restore
           - serving
           - addons
           - recovery

@@ -31,12 +31,16 @@ pub(crate) const PLATFORMS: &str = "platforms";
 const KUBE: &str = "e2d-tests-kube::netns";
 const STACK: &str = "e2d-tests-stack::netns";
 
-const SUITES: [Suite; 15] = [
+const SUITES: [Suite; 16] = [
     Suite { name: PLATFORMS, selectors: &[module("e2d-tests-cli::netns", "compatibility::slow")] },
     Suite { name: KERNEL, selectors: &[module(STACK, "lifecycle::slow::kernel")] },
     Suite { name: "recovery", selectors: &[module(STACK, "lifecycle::slow::stock::recovery")] },
     Suite { name: "addons", selectors: &[module(STACK, "lifecycle::slow::stock")] },
     Suite { name: "serving", selectors: &[module(STACK, "lifecycle::slow::serving")] },
+    Suite {
+        name: "restore",
+        selectors: &[module(STACK, "lifecycle::slow::procedures"), module(STACK, "lifecycle::slow::region_loss")],
+    },
     Suite { name: "lifecycle", selectors: &[module(STACK, "lifecycle")] },
     Suite { name: "provision", selectors: &[all(STACK), module("e2d-tests-stack::templates", "slow")] },
     Suite { name: "packages", selectors: &[module(KUBE, "packages")] },
