@@ -7,6 +7,7 @@
 
 mod agreement;
 mod auth;
+mod change_sums;
 pub(crate) mod continuity;
 mod error;
 mod member;
@@ -19,13 +20,14 @@ pub(crate) use transport::certificates;
 
 use crate::code::Code;
 use crate::config::agent::SourceConfig;
-use e2d_core::base::id::{ClusterId, MemberId};
+use change_sums::ChangeSums;
+use e2d_core::base::id::{ClusterId, MemberId, Revision};
 use e2d_core::state::epoch_log::Position;
 use e2d_etcd::client::{Client, Consistency, Status};
 use futures_util::future::join_all;
 use member::Member;
-use std::sync::atomic::{AtomicI64, Ordering};
 use std::sync::{Arc, OnceLock};
+use tokio::sync::watch;
 use tokio_util::task::AbortOnDropHandle;
 
 /// One TCP connection to one etcd process. Clones share it.
@@ -37,10 +39,11 @@ struct Shared {
     /// 0 if etcd has none, or does not show it.
     quota_bytes: u64,
     member: Member,
-    highest_revision: AtomicI64,
+    highest_revision: watch::Sender<Revision>,
+    change_sums: Arc<ChangeSums>,
     /// Set once the other endpoints contradict this member.
     disagreement: Arc<OnceLock<SourceError>>,
-    _monitor: AbortOnDropHandle<()>,
+    _tasks: [AbortOnDropHandle<()>; 2],
 }
 
 pub(crate) struct Observation {
@@ -82,13 +85,20 @@ pub(crate) async fn connect(config: &SourceConfig, avoided: Option<MemberId>) ->
     let disagreement = Arc::new(OnceLock::new());
     let monitor =
         tokio::spawn(agreement::monitor(config.clone(), member.clone(), survey.members, disagreement.clone()));
+
+    let highest_revision = watch::Sender::new(Revision(0));
+    let change_sums = Arc::new(ChangeSums::new(member.client.clone()));
+    let read_ahead = tokio::spawn(change_sums.clone().follow(highest_revision.subscribe()));
+    let tasks = [monitor, read_ahead].map(AbortOnDropHandle::new);
+
     Ok(Connection(Arc::new(Shared {
         config: config.clone(),
         quota_bytes: metrics::quota_bytes(config, &member).await,
         member,
-        highest_revision: AtomicI64::new(0),
+        highest_revision,
+        change_sums,
         disagreement,
-        _monitor: AbortOnDropHandle::new(monitor),
+        _tasks: tasks,
     })))
 }
 
@@ -108,6 +118,11 @@ impl Connection {
 
     pub(crate) fn member(&self) -> MemberId {
         self.0.member.status.member
+    }
+
+    /// Stops reading etcd's changes for the next comparison, which a writer does not make.
+    pub(crate) fn stop_reading_ahead(&self) {
+        self.0.change_sums.stop();
     }
 
     /// Connects to each endpoint that may be another member. An entry is `None` if it does not serve this cluster.
@@ -134,13 +149,13 @@ impl Connection {
         }
 
         let endpoint = self.endpoint();
-        let before = highest_revision.load(Ordering::Relaxed);
+        let before = *highest_revision.borrow();
         let revision = member.confirm().await?;
-        if revision.0 < before {
+        if revision < before {
             let message = format!("the revision of {endpoint} went back from {before} to {revision}");
             return Err(SourceError::new(Code::SourceMembersDisagree, message));
         }
-        highest_revision.fetch_max(revision.0, Ordering::Relaxed);
+        highest_revision.send_modify(|highest| *highest = revision.max(*highest));
 
         let status = member.retry(|| member.client.status()).await?;
         if status.member != member.status.member || status.cluster != member.status.cluster {

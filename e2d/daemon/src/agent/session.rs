@@ -56,6 +56,8 @@ pub(super) struct Session {
 impl Session {
     /// Starts the tasks. They stay idle until the driver assigns them work.
     pub(super) fn start(context: Arc<Context>, connection: Connection) -> Self {
+        connection.stop_reading_ahead();
+
         let engine = context.engine.clone();
         let connection = Arc::new(connection);
         let (events, inbox) = mpsc::channel(EVENT_QUEUE);

@@ -100,6 +100,11 @@ async fn check(
         damaged.iter().map(|snapshot| snapshot.name.revision).chain(last_delta).fold(known, Ord::max)
     };
 
+    let is_standby = until.is_some();
+    if is_standby && method == Method::AllKeys {
+        connection.0.change_sums.start_after(target);
+    }
+
     let finding = match (proved, method) {
         (Some(after), _) => {
             changes::compare_deltas(connection, (store, keys), stream, after, target).await.map_err(Stop::Undecided)?

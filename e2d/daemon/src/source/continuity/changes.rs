@@ -9,13 +9,9 @@ use e2d_backup::delta::{self, Chain, DeltaError, DeltaReader, Packs, Stream};
 use e2d_backup::keys::Keys;
 use e2d_backup::store::{Disposition, Store};
 use e2d_core::base::id::Revision;
-use e2d_etcd::client::{CallError, Change, Kind};
+use e2d_etcd::client::{Change, Kind};
 use e2d_history::HistoryError;
 use std::sync::Arc;
-use std::time::Duration;
-
-/// How long etcd may take to send a change that it has.
-const WATCH_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Converts the changes of one revision to the records that a delta has.
 pub(crate) fn records(changes: Vec<Change>) -> impl Iterator<Item = Record> {
@@ -41,7 +37,7 @@ pub(crate) async fn compare_checksum(
         return Ok(Finding::ChangesDiffer);
     }
 
-    Ok(match sum_history(connection, after, until).await {
+    Ok(match connection.0.change_sums.sum(after, until).await {
         Ok(Some(found)) if found == expected => Finding::Continues(until),
         Ok(Some(_)) => Finding::ChangesDiffer,
         Ok(None) => Finding::ChangesUnavailable,
@@ -94,24 +90,6 @@ async fn sum_deltas(
         let is_new = |record: &&Record| summed < record.position.revision && record.position.revision <= until;
         delta.records.iter().filter(is_new).for_each(|record| sum += checksum(record));
         summed = summed.max(delta.last());
-    }
-    Ok(Some(sum))
-}
-
-/// Returns `None` if the watch stalls.
-async fn sum_history(connection: &Connection, after: Revision, until: Revision) -> Result<Option<Checksum>, CallError> {
-    // Some releases omit a deletion at the first revision of a watch, if that is the compacted one.
-    let mut watch = connection.client().follow(after).await?;
-    let mut sum = Checksum::default();
-    let mut summed = after;
-
-    while summed < until {
-        let Ok(changes) = tokio::time::timeout(WATCH_TIMEOUT, watch.next()).await else { return Ok(None) };
-        let changes = changes?;
-        if let Some(revision) = changes.first().map(|change| change.revision).filter(|revision| *revision > summed) {
-            records(changes).for_each(|record| sum += checksum(&record));
-            summed = revision;
-        }
     }
     Ok(Some(sum))
 }
