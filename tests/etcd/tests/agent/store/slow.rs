@@ -1,6 +1,7 @@
 //! Helpers of the slow tests of the agent's store.
 
 mod epochs;
+mod failover;
 mod keys;
 mod losses;
 mod owners;
