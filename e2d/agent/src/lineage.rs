@@ -54,13 +54,13 @@ pub struct Epochs {
     /// A later epoch that the store has lost.
     lost: Option<Recorded>,
     /// Whether the replica may have later epochs than `lost`.
-    may_have_unknown_epochs: bool,
+    may_be_incomplete: bool,
 }
 
 impl Epochs {
     #[must_use]
     pub fn new(cluster: ClusterId, found: Option<Recorded>, is_stored: bool) -> Self {
-        Self { cluster, found, is_stored, lost: None, may_have_unknown_epochs: false }
+        Self { cluster, found, is_stored, lost: None, may_be_incomplete: false }
     }
 
     /// Returns the epoch that the cluster may continue, or why it needs a new one.
@@ -99,7 +99,7 @@ impl Epochs {
             self.add_if_lost(last_seen);
         }
 
-        self.may_have_unknown_epochs = is_unreachable && self.lost.is_some();
+        self.may_be_incomplete = is_unreachable && self.lost.is_some();
     }
 
     fn add_if_lost(&mut self, earlier: Recorded) {
@@ -118,7 +118,7 @@ impl Epochs {
     #[must_use]
     pub fn next_number(&self, now: i64) -> Epoch {
         let next = self.previous().map_or(Epoch(1), |previous| previous.lineage.epoch.next());
-        if !self.may_have_unknown_epochs {
+        if !self.may_be_incomplete {
             return next;
         }
 
