@@ -149,7 +149,8 @@ fn label_like_k3s(node: &Machine) -> Result<()> {
 fn check_non_root_pod(node: &Machine) -> Result<()> {
     wait_for(TIMEOUT, "a healthy agent", || in_pod(node, "e2d status --check"))?;
     assert_eq!(in_pod(node, "grep ^Uid /proc/1/status")?, "Uid:\t65532\t65532\t65532\t65532");
-    assert_eq!(in_pod(node, "stat -c %u:%a $E2D_DATA_DIR")?, "65532:700");
+    // The directory inherits the setgid bit that `fsGroup` gives the volume.
+    assert_eq!(in_pod(node, "stat -c %u:%a $E2D_DATA_DIR")?, "65532:2700");
     in_pod(node, "test ! -e /etc/kubernetes")?;
 
     // A delta needs this agent to be the writer, and so does the snapshot after it.
