@@ -6,6 +6,7 @@ use crate::node::boot::BootError;
 use crate::node::controller::SecretReadError;
 use control_plane_aws::{AwsError, ErrorKind};
 use control_plane_stack::Error as StackError;
+use control_plane_undo::{Code as UndoCode, Error as UndoError};
 use e2d_netns::NetworkError;
 use e2d_pki::LoadError;
 use e2d_pki::cluster::secrets::SecretsError;
@@ -47,6 +48,8 @@ pub(crate) fn report(error: anyhow::Error) -> Failure {
     };
     let (code, exit, hint) = if let Some(coded) = error.downcast_ref::<Coded>() {
         (coded.code, coded.exit, coded.hint.clone())
+    } else if let Some(cause) = error.downcast_ref::<UndoError>() {
+        (Code::of_undo(cause.code), cause.exit, cause.hint.clone())
     } else if let Some(cause) = error.downcast_ref::<StackError>() {
         (classify_stack(cause), Exit::BadConfiguration, Some(cause.hint().into()))
     } else if let Some(cause) = error.chain().find_map(|cause| cause.downcast_ref()) {
@@ -101,6 +104,7 @@ impl Code {
     #[must_use]
     pub fn of(error: &anyhow::Error) -> Self {
         (error.downcast_ref::<Coded>().map(|error| error.code))
+            .or_else(|| error.downcast_ref::<UndoError>().map(|error| Self::of_undo(error.code)))
             .or_else(|| error.downcast_ref::<BootError>().map(|error| error.source.code()))
             .or_else(|| error.downcast_ref().map(SecretReadError::code))
             .or_else(|| error.downcast_ref().map(Self::of_secrets))
@@ -109,6 +113,17 @@ impl Code {
             .or_else(|| error.is::<LoadError>().then_some(Self::InvalidClusterCa))
             .or_else(|| error.is::<IssueError>().then_some(Self::CertificateNotIssued))
             .unwrap_or(Self::SystemError)
+    }
+
+    pub(crate) fn of_undo(code: UndoCode) -> Self {
+        match code {
+            UndoCode::HistoryUnavailable => Self::HistoryUnavailable,
+            UndoCode::E2dCommandFailed => Self::E2dCommandFailed,
+            UndoCode::InvalidClusterSettings => Self::InvalidClusterSettings,
+            UndoCode::UndoRefused => Self::UndoRefused,
+            UndoCode::UndoIncomplete => Self::UndoIncomplete,
+            UndoCode::GarbageCollectorPending => Self::GarbageCollectorPending,
+        }
     }
 
     pub(crate) fn of_secrets(error: &SecretsError) -> Self {

@@ -4,36 +4,21 @@ use super::source::{SourceArgs, SourceCommand};
 use super::{print, usage};
 use crate::deploy::backups::Selector;
 use crate::deploy::history::browse::Browser;
-use crate::deploy::history::changes::{self, Change, Diff, Query};
 use crate::deploy::history::source::Source;
-use crate::deploy::history::summary::{self, Burst};
-use crate::deploy::history::{Backups, Commands, Filter, Keyring, Pattern, objects};
 use crate::error::Reported;
 use anyhow::Result;
 use camino::Utf8PathBuf;
 use clap::Args;
+use control_plane_undo::changes::{self, Change, Query};
+use control_plane_undo::summary::{self, Burst};
+use control_plane_undo::undo::PointArguments;
+use control_plane_undo::{Backups, Filter, Keyring, Point};
 use e2d_terminal::conventions::Flags as _;
 use e2d_terminal::exit::Failure;
 use e2d_terminal::output::{self, Format};
 use serde_json::json;
+use std::rc::Rc;
 use tokio::signal::unix::{SignalKind, signal};
-
-#[derive(Debug, Args)]
-#[group(id = "point", multiple = false)]
-pub(super) struct PointArgs {
-    /// Point in time, such as '10m ago' or 2026-11-22T03:00:00Z (RFC 3339)
-    #[arg(long, value_name = "TIME")]
-    at: Option<String>,
-    /// etcd revision; the state includes the change that `history` shows with this number
-    #[arg(long, value_name = "NUMBER", value_parser = clap::value_parser!(i64).range(1..))]
-    revision: Option<i64>,
-}
-
-impl PointArgs {
-    pub(super) fn selector(&self) -> Option<Selector> {
-        self.at.clone().map(Selector::At).or(self.revision.map(Selector::Revision))
-    }
-}
 
 /// Arguments of `history`.
 #[derive(Debug, Args)]
@@ -78,35 +63,22 @@ pub struct HistoryArgs {
     source: SourceArgs,
 }
 
-/// Reads `KIND[,KIND]`, `KIND NAME...` or `KIND/NAME...`, like kubectl.
-pub(super) fn patterns(words: &[String]) -> Result<Vec<Pattern>, Failure> {
-    let texts: Vec<String> = match words {
-        _ if words.iter().all(|word| word.contains('/')) => words.to_vec(),
-        [kinds] => kinds.split(',').map(Into::into).collect(),
-        [kinds, names @ ..] if !words.iter().any(|word| word.is_empty() || word.contains('/')) => {
-            kinds.split(',').flat_map(|kind| names.iter().map(move |name| format!("{kind}/{name}"))).collect()
-        }
-        _ => return Err(usage("expected objects as KIND/NAME or KIND NAME, such as namespace/shop")),
-    };
-    texts.iter().map(|text| text.parse().map_err(usage)).collect()
-}
-
 impl HistoryArgs {
     pub(super) fn execute(mut self) -> Result<(), Failure> {
         let words: Vec<String> = self.object.iter().chain(&self.name).cloned().collect();
-        self.filter = Filter { patterns: patterns(&words)?, namespace: self.namespace.clone(), ..Filter::default() };
+        self.filter = Filter::parse(&words, self.namespace.clone()).map_err(usage)?;
         self.run()
     }
 
-    fn since(&self) -> Option<Selector> {
-        self.since.clone().map(Selector::At).or(self.revision.map(Selector::Revision))
+    fn since(&self) -> Option<Point> {
+        self.since.clone().map(Point::Time).or(self.revision.map(Point::Revision))
     }
 
     async fn print_summary(&self, source: &impl Source, backups: &Backups, keyring: &Keyring) -> Result<()> {
-        let commands = Commands { source_flags: self.source.flags(), ..Commands::default() };
+        let commands = self.source.commands();
         let mut bursts = summary::read(backups, keyring, &self.filter, self.since(), &commands).await?;
-        if bursts.is_empty() {
-            source.check_prefix().await?;
+        if bursts.is_empty() && source.is_standalone() {
+            backups.check_prefix().await?;
         }
         if self.deleted {
             bursts.retain(|burst| burst.event == "deleted");
@@ -118,7 +90,7 @@ impl HistoryArgs {
         if bursts.is_empty() {
             output::note("found no burst of deletions or edits in the searched backups");
         }
-        print(&bursts.iter().map(describe_burst).collect::<Vec<_>>().join("\n"))
+        print(&bursts.iter().map(Burst::describe).collect::<Vec<_>>().join("\n"))
     }
 
     /// Prints each change as it is found, so the first one also prints the table's heading or opens the JSON array.
@@ -131,7 +103,7 @@ impl HistoryArgs {
             }
 
             let heading = if is_first { "TIME                     REVISION  EVENT     OBJECT\n" } else { "" };
-            print(&format!("{heading}{}", describe_change(&change)))
+            print(&format!("{heading}{}", change.describe()))
         };
 
         let query = Query {
@@ -142,8 +114,8 @@ impl HistoryArgs {
             shows_secrets: self.show_secrets,
         };
         changes::read(backups, keyring, &query, &mut print_change).await?;
-        if is_empty {
-            source.check_prefix().await?;
+        if is_empty && source.is_standalone() {
+            backups.check_prefix().await?;
         }
 
         if self.output == Format::Json {
@@ -164,7 +136,7 @@ impl SourceCommand for HistoryArgs {
     }
 
     async fn run_on(&self, source: &impl Source) -> Result<()> {
-        let backups = Backups { e2d: source.e2d()?, prefix: source.etcd_prefix() };
+        let backups = Backups::new(Rc::new(source.e2d()?), source.etcd_prefix()).in_epoch(self.source.commands().epoch);
         let keyring = match source.keyring().await {
             Ok(keyring) => keyring,
             Err(error) if self.summary || self.diff => return Err(error),
@@ -184,48 +156,6 @@ impl SourceCommand for HistoryArgs {
     }
 }
 
-fn describe_change(change: &Change) -> String {
-    let Change { time, revision, .. } = change;
-    let event = if change.deleting { "deleting" } else { change.event };
-    let object = match &change.name {
-        Some(name) => name.to_string(),
-        None => format!(
-            "(the cluster started from the backup of revision {})",
-            change.restored_revision.unwrap_or_default()
-        ),
-    };
-
-    let details = match &change.diff {
-        None => "\n".into(),
-        Some(Diff { problem: Some(problem), .. }) => format!(" ({problem})\n"),
-        Some(Diff { fields, .. }) if fields.is_empty() => " (only its status or bookkeeping)\n".into(),
-        Some(Diff { managers, fields, .. }) => {
-            let managers = if managers.is_empty() { "an unknown field manager".into() } else { managers.join(", ") };
-            format!(" by {}\n{}", managers.escape_debug(), fields.iter().map(ToString::to_string).collect::<String>())
-        }
-    };
-    format!("{time:.0}  {revision:11}  {event:8}  {object}{details}")
-}
-
-fn describe_burst(burst: &Burst) -> String {
-    let Burst { time, event, command, .. } = burst;
-    let count = objects(burst.objects.len());
-    let place = if burst.namespaces.is_empty() {
-        "cluster-wide".into()
-    } else {
-        format!("in {}", first_few(burst.namespaces.iter()))
-    };
-    format!("{time:.0}  {count} {event} {place}\n  {}\n  undo: `{command}`\n", first_few(burst.objects.iter()))
-}
-
-fn first_few(mut items: impl ExactSizeIterator<Item: ToString>) -> String {
-    let shown: Vec<String> = items.by_ref().take(3).map(|item| item.to_string()).collect();
-    match items.len() {
-        0 => shown.join(", "),
-        rest => format!("{} and {rest} more", shown.join(", ")),
-    }
-}
-
 /// Arguments of `browse`.
 #[derive(Debug, Args)]
 #[command(after_help = "Starts a private etcd and kube-apiserver on this machine, and prints the path of a read-only \
@@ -233,7 +163,7 @@ fn first_few(mut items: impl ExactSizeIterator<Item: ToString>) -> String {
     data.\n\nExample:\n  control-plane browse --at '10m ago'")]
 pub struct BrowseArgs {
     #[command(flatten)]
-    point: PointArgs,
+    point: PointArguments,
     /// Directory to search for etcd and kube-apiserver before PATH; repeatable
     #[arg(long, value_name = "DIR")]
     bin_dir: Vec<Utf8PathBuf>,
@@ -254,7 +184,11 @@ impl SourceCommand for BrowseArgs {
         let mut hangup = signal(SignalKind::hangup())?;
 
         let serve = async {
-            let point = self.point.selector().unwrap_or(Selector::At("now".into()));
+            let point = match self.point.point() {
+                Some(Point::Revision(revision)) => Selector::Revision(revision),
+                Some(Point::Time(time)) => Selector::At(time),
+                None => Selector::At("now".into()),
+            };
             let mut browser = Browser::start(source, &point, &self.bin_dir).await?;
             let revision = browser.revision;
             let kubeconfig = browser.kubeconfig();

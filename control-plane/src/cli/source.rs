@@ -4,6 +4,7 @@ use super::site::SiteArgs;
 use crate::deploy::history::source::{AnySource, Settings, Source, Standalone, is_controller};
 use anyhow::Result;
 use clap::Args;
+use control_plane_undo::Commands;
 use e2d_terminal::exit::Failure;
 
 #[derive(Debug, Args)]
@@ -15,14 +16,17 @@ pub(super) struct SourceArgs {
 }
 
 impl SourceArgs {
-    /// Returns the flags that select the same cluster in another command.
-    pub(super) fn flags(&self) -> Vec<String> {
-        [self.site.flags(), self.settings.flags()].concat()
+    /// Returns how suggested commands select the same cluster.
+    pub(super) fn commands(&self) -> Commands {
+        Commands {
+            source_flags: [self.site.flags(), self.settings.flags()].concat(),
+            kubectl_flags: self.settings.kubectl_flags(),
+            epoch: self.settings.earlier_epoch(),
+        }
     }
 
     fn is_standalone(&self) -> bool {
-        let has_settings = !self.settings.flags().is_empty();
-        has_settings || (!self.site.selects_cluster() && is_controller())
+        self.settings.is_given() || (!self.site.selects_cluster() && is_controller())
     }
 }
 
@@ -71,7 +75,7 @@ mod tests {
                     --etcd-prefix /g/";
         let args = parse(line).unwrap();
         assert!(args.is_standalone());
-        assert_eq!(args.flags().join(" "), line);
+        assert_eq!(args.commands().source_flags.join(" "), line);
     }
 
     #[test]

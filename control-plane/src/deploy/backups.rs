@@ -13,7 +13,7 @@ mod restore;
 mod volumes;
 
 pub(crate) use aws::AwsSite;
-pub(crate) use e2d::{E2dCli, Record, Selector, Snapshot, repeat_notes};
+pub(crate) use e2d::{E2dCli, Selector, Snapshot};
 pub(crate) use local::LocalSite;
 pub(crate) use restore::Restore;
 
@@ -67,9 +67,6 @@ pub(crate) trait Site {
 
     /// Returns the directories on this machine that have the cluster's binaries.
     fn bin_dirs(&self) -> Result<Vec<Utf8PathBuf>>;
-
-    /// Returns whether an EBS volume exists and is not being deleted, or `None` if the cluster is not on AWS.
-    async fn has_ebs_volume(&self, id: &str) -> Result<Option<bool>>;
 
     async fn read_lineage(&self) -> Result<Option<Vec<u8>>>;
 

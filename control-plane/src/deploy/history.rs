@@ -1,36 +1,35 @@
-//! Shows a cluster's past objects, and undoes mistakes while the cluster runs.
-//!
-//! `backups` and `etcd` read a `source`. `name`, `encryption`, `object` and `document` interpret the API server's keys and
-//! values, and `timeline` indexes those of a time window. `changes`, `summary`, `browse` and `undo` are the commands.
-//! See `docs/design/adr/0027-kubernetes-undo.md`.
+//! Connects `history`, `browse` and `undo` to a cluster. The crate `control-plane-undo` has their logic.
 
-mod backups;
 pub(crate) mod browse;
-pub(crate) mod changes;
-mod commands;
-mod document;
-mod edit;
-mod encryption;
-mod etcd;
-mod filter;
-mod name;
-mod object;
-mod protobuf;
-#[cfg(test)]
-mod samples;
 pub(crate) mod source;
-mod spool;
-pub(crate) mod summary;
-mod timeline;
-pub(crate) mod undo;
 
-pub(crate) use backups::Backups;
-pub(crate) use commands::{Commands, Window};
-pub(crate) use encryption::Keyring;
-pub(crate) use filter::{Filter, LabelSelector};
-pub(crate) use name::{Name, Pattern};
+use anyhow::Result;
+use control_plane_undo::Backups;
+use control_plane_undo::undo::{Connection, Request, Session, Undo};
+use source::Source;
+use std::rc::Rc;
 
-/// Formats a number of objects.
-pub(crate) fn objects(count: usize) -> String {
-    if count == 1 { "1 object".into() } else { format!("{count} objects") }
+/// Plans an undo. Changes nothing, except that a confirmed request retains the disks at risk.
+pub(crate) async fn prepare_undo(source: &impl Source, request: Request) -> Result<Undo<'_>> {
+    // During a roll, the API servers may differ in what they can decrypt and decode. The disks cannot wait for it.
+    let running = source.check_running().await;
+    let session = Box::pin(open_session(source, request)).await;
+    running?;
+
+    Box::pin(Undo::prepare(session?)).await
+}
+
+async fn open_session(source: &impl Source, request: Request) -> Result<Session<'_>> {
+    let keyring = source.keyring().await?;
+    let e2d = source.connect().await?;
+
+    let connection = Connection {
+        socket: e2d.socket()?,
+        backups: Backups::new(Rc::new(e2d), source.etcd_prefix()),
+        api: source.api().await?,
+        keyring,
+        disks: source,
+        has_separate_settings: source.is_standalone(),
+    };
+    Session::open(connection, request).await
 }

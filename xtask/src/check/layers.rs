@@ -36,6 +36,7 @@ fn layer(dir: &str) -> Option<Layer> {
         | "control-plane/dns"
         | "control-plane/services"
         | "control-plane/stack"
+        | "control-plane/undo"
         | "control-plane/netns" => Layer::Library,
         "e2d/daemon" | "control-plane" => Layer::Binary,
         "xtask" => Layer::Xtask,
@@ -59,6 +60,7 @@ fn check_dependency(from: &str, to: &str, dev: bool) -> Result<(), String> {
                     | ("e2d/history", "e2d/backup" | "e2d/etcd" | "e2d/terminal")
                     | ("e2d/ec2", "e2d/aws-http")
                     | ("control-plane/services", "e2d/gossip")
+                    | ("control-plane/undo", "pki" | "e2d/etcd" | "e2d/terminal")
             )
         }
         (_, Layer::Test) => dev && to == "tests/testkit",

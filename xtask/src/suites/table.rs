@@ -71,6 +71,7 @@ const SUITES: [Suite; 16] = [
             all("control-plane-dns"),
             all("control-plane-services"),
             all("control-plane-stack"),
+            all("control-plane-undo"),
             all("e2d"),
             all("e2d-agent"),
             all("e2d-aws"),

@@ -20,6 +20,17 @@ pub(crate) struct AwsSite {
 }
 
 impl AwsSite {
+    /// Returns whether an EBS volume exists and is not being deleted.
+    pub(crate) async fn has_ebs_volume(&self, id: &str) -> Result<bool> {
+        // In this order, a volume that is detached between the two requests is still found.
+        for status in ["in-use", "available"] {
+            if !Box::pin(self.target().aws.volume_ids(&[("volume-id", id), ("status", status)])).await?.is_empty() {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
     pub(crate) async fn load(target: &Target) -> Result<Self> {
         let clients = Clients::new(&Deployed::load(target).await?).await?;
         let name = target.names.key_stack();
@@ -85,16 +96,6 @@ impl Site for AwsSite {
 
     fn bin_dirs(&self) -> Result<Vec<Utf8PathBuf>> {
         Ok(Vec::new())
-    }
-
-    async fn has_ebs_volume(&self, id: &str) -> Result<Option<bool>> {
-        // In this order, a volume that is detached between the two requests is still found.
-        for status in ["in-use", "available"] {
-            if !Box::pin(self.target().aws.volume_ids(&[("volume-id", id), ("status", status)])).await?.is_empty() {
-                return Ok(Some(true));
-            }
-        }
-        Ok(Some(false))
     }
 
     async fn read_lineage(&self) -> Result<Option<Vec<u8>>> {

@@ -1,8 +1,6 @@
 //! Runs `e2d snapshot`, `e2d restore` and `e2d keys`, and reads their JSON output.
 
-mod stream;
-
-pub(crate) use stream::Record;
+mod host;
 
 use crate::code::Code;
 use crate::error::Coded;
@@ -91,8 +89,6 @@ struct Entry {
 
 #[derive(Deserialize)]
 struct Manifest {
-    #[serde(default)]
-    cluster_id: String,
     epoch: Epoch,
     /// A lower bound; the verification finds the exact revision.
     revision: Revision,
@@ -145,7 +141,7 @@ pub(crate) struct E2dCli {
     flags: Vec<String>,
     environment: BTreeMap<String, String>,
     socket: Option<Utf8PathBuf>,
-    /// The `--epoch` of all commands that exchange revisions.
+    /// The `--epoch` of the commands that exchange revisions, unless they have their own.
     epoch: Option<String>,
     /// Replaces `e2d` in the commands that e2d's errors suggest.
     command: fn(&str) -> String,
@@ -232,13 +228,6 @@ impl E2dCli {
         parse::<Entry>(&output)?.into_snapshot().context("e2d printed no manifest")
     }
 
-    /// Returns the etcd cluster ID in the manifest of the latest verified snapshot.
-    pub(crate) async fn backed_up_cluster_id(&self) -> Result<String> {
-        let output =
-            self.run(&["snapshot", "show", "latest"], Code::HistoryUnavailable, "identify the backups").await?;
-        Ok(parse::<Entry>(&output)?.manifest.context("e2d printed no manifest")?.cluster_id)
-    }
-
     /// Lists the snapshots, and reports those that cannot be read.
     pub(super) async fn list(&self) -> Result<Vec<Snapshot>> {
         let output = self.run(&["snapshot", "list"], Code::SnapshotFailed, "list the snapshots").await?;
@@ -318,7 +307,9 @@ impl E2dCli {
     fn spawn(&self, arguments: &[&str]) -> Result<Child> {
         let mut command = Command::new(&self.binary);
         command.args(arguments).args(&self.flags).arg("--output=json").stdin(Stdio::null()).kill_on_drop(true);
-        if let (Some(epoch), ["keys" | "restore", ..]) = (&self.epoch, arguments) {
+        if let (Some(epoch), ["keys" | "restore", ..]) = (&self.epoch, arguments)
+            && !arguments.contains(&"--epoch")
+        {
             command.args(["--epoch", epoch]);
         }
 
@@ -334,14 +325,18 @@ impl E2dCli {
     }
 
     async fn wait(&self, child: Child, code: Code, action: &str) -> Result<Output> {
-        let (mut running, progress) = (pin!(child.wait_with_output()), Progress::start());
-        let output = loop {
-            match tokio::time::timeout(PROGRESS_INTERVAL, &mut running).await {
-                Ok(output) => break output?,
-                Err(_) => progress.show(&format!("waiting for e2d to {action}"), &[]),
-            }
-        };
+        let output = wait_with_progress(child, action).await?;
         if output.status.success() { Ok(output) } else { Err(failure(&output, code, action, self.command).into()) }
+    }
+}
+
+async fn wait_with_progress(child: Child, action: &str) -> Result<Output> {
+    let (mut running, progress) = (pin!(child.wait_with_output()), Progress::start());
+    loop {
+        match tokio::time::timeout(PROGRESS_INTERVAL, &mut running).await {
+            Ok(output) => return Ok(output?),
+            Err(_) => progress.show(&format!("waiting for e2d to {action}"), &[]),
+        }
     }
 }
 
@@ -351,11 +346,17 @@ pub(super) fn installed_binary() -> Result<Utf8PathBuf> {
     Ok(if sibling.is_file() { sibling } else { "e2d".into() })
 }
 
-/// Prints e2d's notes, which say which backups it used.
-pub(crate) fn repeat_notes(output: &Output) {
+/// Returns e2d's notes, which say which backups it used.
+fn notes(output: &Output) -> Vec<String> {
     let stderr = String::from_utf8_lossy(&output.stderr);
     let notes = stderr.lines().filter_map(|line| line.strip_prefix("note: "));
-    notes.filter(|note| !note.contains("--yes")).for_each(output::note);
+    notes.filter(|note| !note.contains("--yes")).map(Into::into).collect()
+}
+
+fn repeat_notes(output: &Output) {
+    for note in notes(output) {
+        output::note(&note);
+    }
 }
 
 fn parse<T: DeserializeOwned>(output: &Output) -> Result<T> {
@@ -369,18 +370,45 @@ fn parse_bytes<T: DeserializeOwned>(json: &[u8]) -> Result<T> {
     })
 }
 
-/// Converts e2d's error report. It keeps e2d's reason code, hint and exit code, but suggests `command` instead of `e2d`.
-fn failure(output: &Output, code: Code, action: &str, command: fn(&str) -> String) -> Coded {
-    let mut report = child_log::failure(output);
-    for verb in ["snapshot list", "snapshot save", "status"] {
-        report = report.replace(&format!("`e2d {verb}`"), &format!("`{}`", command(verb)));
+/// e2d's error report.
+struct Report {
+    /// e2d's own reason code.
+    reason: String,
+    message: String,
+    hint: Option<String>,
+    exit: Exit,
+}
+
+impl Report {
+    /// Keeps e2d's reason code unless it is `code`, and its hint and exit code. Suggests `command` instead of `e2d`.
+    fn parse(output: &Output, code: Code, action: &str, command: fn(&str) -> String) -> Self {
+        let mut report = child_log::failure(output);
+        for verb in ["snapshot list", "snapshot save", "status"] {
+            report = report.replace(&format!("`e2d {verb}`"), &format!("`{}`", command(verb)));
+        }
+
+        let (cause, hint) = report.split_once("; hint: ").unwrap_or((&report, ""));
+        let (reason, _) = cause.split_once(": ").unwrap_or_default();
+        let cause = cause.strip_prefix(&format!("{code}: ")).unwrap_or(cause);
+
+        let exits = [Exit::Usage, Exit::TryAgain, Exit::BadConfiguration];
+        let exit = exits.into_iter().find(|exit| output.status.code() == Some(exit.code().into()));
+        Self {
+            reason: reason.into(),
+            message: format!("cannot {action}: {cause}"),
+            hint: (!hint.is_empty()).then(|| hint.into()),
+            exit: exit.unwrap_or(Exit::Failed),
+        }
     }
-    let (cause, hint) = report.split_once("; hint: ").unwrap_or((&report, ""));
-    let cause = cause.strip_prefix(&format!("{code}: ")).unwrap_or(cause);
-    let exits = [Exit::Usage, Exit::TryAgain, Exit::BadConfiguration];
-    let exit = exits.into_iter().find(|exit| output.status.code() == Some(exit.code().into()));
-    let error = code.error(format!("cannot {action}: {cause}")).exit(exit.unwrap_or(Exit::Failed));
-    if hint.is_empty() { error } else { error.hint(hint) }
+}
+
+fn failure(output: &Output, code: Code, action: &str, command: fn(&str) -> String) -> Coded {
+    let report = Report::parse(output, code, action, command);
+    let error = code.error(report.message).exit(report.exit);
+    match report.hint {
+        Some(hint) => error.hint(hint),
+        None => error,
+    }
 }
 
 #[cfg(test)]

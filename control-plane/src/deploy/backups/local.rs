@@ -61,10 +61,6 @@ impl Site for LocalSite<'_> {
         Ok(self.0.options()?.programs)
     }
 
-    async fn has_ebs_volume(&self, _: &str) -> Result<Option<bool>> {
-        Ok(None)
-    }
-
     async fn read_lineage(&self) -> Result<Option<Vec<u8>>> {
         read(&self.0.backups().join(LINEAGE_OBJECT))
     }

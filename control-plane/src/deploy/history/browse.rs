@@ -2,14 +2,14 @@
 //!
 //! The API server listens on loopback, allows one new token to read, and cannot connect to Nodes, Pods or webhooks.
 
-use super::name::{API_SERVICES, Name};
-use super::source::{Source, system_namespace, wrong_prefix};
+use super::source::Source;
 use crate::code::Code;
 use crate::deploy::backups::Selector;
 use crate::deploy::poll::Poll;
 use crate::support::{child_log, kube_client};
 use anyhow::{Context as _, Result, bail};
 use camino::{Utf8Path, Utf8PathBuf};
+use control_plane_undo::{Error, api_services_prefix, system_namespace_key};
 use e2d_etcd::client::{Client, MemberAddress};
 use e2d_terminal::exit::Exit;
 use etcd_client::DeleteOptions;
@@ -65,16 +65,16 @@ impl Browser {
         browser.spawn("etcd", &etcd, ETCD_FLAGS)?;
         let client = Client::new(MemberAddress::Unix(browser.path.join(ETCD_SOCKET)), None, None).await?;
         // Aggregated APIs are unreachable, and would make kubectl's discovery fail. The built-in ones register again.
-        let api_services = Name::global(API_SERVICES, "").key_under(&etcd_prefix);
+        let api_services = api_services_prefix(&etcd_prefix);
         let prefix = Some(DeleteOptions::new().with_prefix());
         // The deletion is retried until it succeeds, so it also waits for etcd to start.
         browser
             .wait("etcd", async || Ok(client.raw().kv_client().delete(api_services.as_str(), prefix.clone()).await?))
             .await?;
 
-        let namespace = client.raw().kv_client().get(system_namespace().key_under(&etcd_prefix), None).await?;
+        let namespace = client.raw().kv_client().get(system_namespace_key(&etcd_prefix), None).await?;
         if source.is_standalone() && namespace.kvs().is_empty() {
-            return Err(wrong_prefix(&format!("the backups at revision {revision}"), &etcd_prefix));
+            return Err(Error::wrong_prefix(&format!("the backups at revision {revision}"), &etcd_prefix).into());
         }
 
         // Let the kernel pick a free port.

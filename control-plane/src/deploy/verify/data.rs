@@ -4,10 +4,11 @@ use super::failure;
 use super::sandbox::Sandbox;
 use crate::deploy::backups::AwsSite;
 use crate::deploy::doctor::Skipped;
+use crate::deploy::history::prepare_undo;
 use crate::deploy::history::source::AnySource;
-use crate::deploy::history::undo::{Request, Undo};
-use crate::deploy::history::{Filter, Pattern};
 use anyhow::{Result, ensure};
+use control_plane_undo::Filter;
+use control_plane_undo::undo::Request;
 use serde_json::{Value, json};
 
 /// Also the name of the Pod, so that the Pod's diagnosis includes the claim's events.
@@ -57,13 +58,12 @@ pub(super) async fn undo(sandbox: &Sandbox<'_>) -> Result<()> {
         current = sandbox.kube.get(&path).await?;
     }
 
-    let pattern: Pattern = format!("secret/{SECRET}").parse().map_err(anyhow::Error::msg)?;
-    let filter = Filter { patterns: vec![pattern], namespace: Some(sandbox.namespace.into()), ..Filter::default() };
-    let request = Request { filter, is_confirmed: true, ..Request::default() };
+    let filter = Filter::parse(&[format!("secret/{SECRET}")], Some(sandbox.namespace.into()));
+    let request = Request::confirmed(filter.map_err(anyhow::Error::msg)?);
     let site = Box::pin(AwsSite::load(&sandbox.deployed.target)).await?;
     let source = AnySource::Aws(&site);
-    let mut undo = Box::pin(Undo::prepare(&source, request)).await?;
-    Box::pin(undo.run(&source)).await?;
+    let mut undo = Box::pin(prepare_undo(&source, request)).await?;
+    Box::pin(undo.run()).await?;
 
     let restored = sandbox.kube.get(&path).await?;
     let is_same = restored["metadata"]["uid"] == original["metadata"]["uid"] && restored["data"] == original["data"];

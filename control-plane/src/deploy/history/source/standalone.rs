@@ -1,13 +1,12 @@
 //! A cluster without a cluster file: any Kubernetes whose etcd is run or backed up by e2d.
 
-use super::{controller, invalid_settings, shell_command};
+use super::{controller, encryption, invalid_settings};
 use crate::deploy::backups::E2dCli;
-use crate::deploy::history::encryption::Keyring;
-use crate::deploy::history::name::PREFIX;
 use crate::support::{input, kube_client};
 use anyhow::Result;
 use camino::{Utf8Path, Utf8PathBuf};
 use clap::Args;
+use control_plane_undo::{Keyring, PREFIX, shell_command};
 use kube::config::Kubeconfig;
 use std::collections::BTreeMap;
 
@@ -49,20 +48,27 @@ pub(crate) struct Settings {
 }
 
 impl Settings {
-    /// Returns the flags that were given, for another command.
+    pub(crate) fn is_given(&self) -> bool {
+        self.epoch.is_some() || !self.flags().is_empty()
+    }
+
+    pub(crate) fn earlier_epoch(&self) -> Option<String> {
+        self.epoch.clone().filter(|epoch| epoch != "latest")
+    }
+
+    /// Returns the flags that were given, for another command, except for the epoch.
     pub(crate) fn flags(&self) -> Vec<String> {
         let others = given_flags(&[
             ("--e2d-config", self.e2d_config.as_deref().map(Utf8Path::as_str)),
             ("--e2d-data-dir", self.e2d_data_dir.as_deref().map(Utf8Path::as_str)),
             ("--snapshot-url", self.snapshot_url.as_deref()),
-            ("--epoch", self.epoch.as_deref()),
             ("--encryption-config", self.encryption_config.as_deref().map(Utf8Path::as_str)),
             ("--etcd-prefix", self.etcd_prefix.as_deref()),
         ]);
         [self.kubectl_flags(), others].concat()
     }
 
-    pub(super) fn kubectl_flags(&self) -> Vec<String> {
+    pub(crate) fn kubectl_flags(&self) -> Vec<String> {
         given_flags(&[
             ("--kubeconfig", self.kubeconfig.as_deref().map(Utf8Path::as_str)),
             ("--context", self.context.as_deref()),
@@ -124,15 +130,16 @@ impl Standalone {
     /// Reads the settings and the keys. Sends no request.
     pub(crate) fn open(settings: Settings) -> Result<Self> {
         let given = settings.e2d_environment();
-        let has_flags = !settings.flags().is_empty();
         let selects_e2d =
-            has_flags && [CONFIG, DATA_DIR, SNAPSHOT_URL].into_iter().any(|name| given.contains_key(name));
+            settings.is_given() && [CONFIG, DATA_DIR, SNAPSHOT_URL].into_iter().any(|name| given.contains_key(name));
         let is_own_cluster = !selects_e2d && controller::is_controller();
         let environment = if is_own_cluster { controller::e2d_environment()? } else { given };
 
         let keyring = match &settings.encryption_config {
-            Some(path) => Keyring::load(path, settings.prefix())?,
-            None if is_own_cluster => Keyring::load(Utf8Path::new(controller::ENCRYPTION_CONFIG), settings.prefix())?,
+            Some(path) => encryption::load(path, settings.prefix())?,
+            None if is_own_cluster => {
+                encryption::load(Utf8Path::new(controller::ENCRYPTION_CONFIG), settings.prefix())?
+            }
             None => Keyring::default(),
         };
         Ok(Self { settings, keyring, environment, is_own_cluster })

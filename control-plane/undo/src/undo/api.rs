@@ -1,0 +1,98 @@
+//! An undo's requests to the running API server.
+
+use super::Cluster;
+use super::past::Values;
+use crate::code::Code;
+use crate::name::TEMPORARY_PREFIX;
+use crate::object::Object;
+use crate::{Name, edit};
+use anyhow::Result;
+use e2d_terminal::exit::Exit;
+use futures_util::{StreamExt as _, TryStreamExt as _, stream};
+use ipnet::IpNet;
+use k8s_openapi::api::networking::v1::ServiceCIDR;
+use kube::api::ListParams;
+use kube::{Api, Client};
+use std::collections::BTreeMap;
+
+/// The errors that the API server's update handler returns right after it has decoded the body.
+const AFTER_DECODING: [&str; 2] = ["does not match the name on the URL", "does not match the expected API version"];
+const CONCURRENCY: usize = 16;
+
+/// Sets the `problem` of each built-in object that the API server cannot decode.
+pub(super) async fn check_decoding(
+    cluster: &Cluster,
+    values: &Values,
+    objects: &mut BTreeMap<Name, Object>,
+) -> Result<()> {
+    let progress = &cluster.backups.start_wait();
+    let built_in = objects.iter_mut().filter(|(name, object)| !name.resource.contains('.') && object.problem.is_none());
+    let checks = stream::iter(built_in).map(|(name, object)| async move {
+        progress.show("checking that the API server can decode the objects");
+        let stored = values.get(name)?;
+        let plain = cluster.keyring.decrypt(name, &stored)?;
+        object.problem = decoding_problem(&cluster.api, name, &object.api_version, &plain).await?;
+        Ok(())
+    });
+    checks.buffer_unordered(CONCURRENCY).try_collect().await
+}
+
+/// Sends the object as a dry-run update of another name. The API server decodes the body, and then rejects the name
+/// before it calls any admission plugin or webhook.
+async fn decoding_problem(api: &Client, name: &Name, api_version: &str, plain: &[u8]) -> Result<Option<String>> {
+    let (body, format) = edit::request_body(plain)?;
+    // A resource that has just become stable is still stored in its beta version, which is not served.
+    let stable = api_version.split_once('/').map(|(group, _)| format!("{group}/v1"));
+
+    for version in [api_version].into_iter().chain(stable.as_deref()) {
+        let request =
+            http::Request::put(path(&name.sibling(&name.resource, TEMPORARY_PREFIX), version) + "?dryRun=All");
+        let Ok(request) = request.header(http::header::CONTENT_TYPE, format).body(body.clone()) else { break };
+        match api.request_text(request).await {
+            Err(kube::Error::Api(status)) if AFTER_DECODING.iter().any(|text| status.message.contains(text)) => {
+                return Ok(None);
+            }
+            Err(kube::Error::Api(status)) if [400, 404, 405, 415].contains(&status.code) => {}
+            response => return response.map(|_| None).map_err(failed("check an object")),
+        }
+    }
+    // The API server's own message could quote the object.
+    Ok(Some(format!("the API server cannot decode it as {api_version:?}")))
+}
+
+/// Returns an object's URL path.
+pub(super) fn path(name: &Name, api_version: &str) -> String {
+    let root = if api_version.contains('/') { "apis" } else { "api" };
+    let scope = name.namespace.as_ref().map(|namespace| format!("namespaces/{namespace}/")).unwrap_or_default();
+    let plural = name.resource.split('.').next().unwrap_or_default();
+
+    // The name of a role can hold almost any character.
+    let escape = |byte: u8| {
+        if byte.is_ascii_alphanumeric() || b"-.".contains(&byte) {
+            char::from(byte).into()
+        } else {
+            format!("%{byte:02X}")
+        }
+    };
+    format!("/{root}/{api_version}/{scope}{plural}/{}", name.name.bytes().map(escape).collect::<String>())
+}
+
+pub(super) async fn service_cidrs(api: &Client) -> Result<Vec<IpNet>> {
+    let all = Api::<ServiceCIDR>::all(api.clone()).list(&ListParams::default()).await;
+    let active = all
+        .map_err(failed("list the Service CIDRs"))?
+        .into_iter()
+        .filter(|one| one.metadata.deletion_timestamp.is_none());
+    Ok(active.filter_map(|one| one.spec?.cidrs).flatten().filter_map(|cidr| cidr.parse().ok()).collect())
+}
+
+pub(super) fn failed(action: &str) -> impl FnOnce(kube::Error) -> anyhow::Error {
+    move |error| {
+        let cause = match &error {
+            kube::Error::Api(status) => status.to_string(),
+            other => e2d_support::error::chain(other),
+        };
+        let error = Code::UndoIncomplete.error(format!("cannot {action}: {cause}"));
+        error.hint("fix the cause, and run the command again").exit(Exit::TryAgain).into()
+    }
+}

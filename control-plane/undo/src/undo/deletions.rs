@@ -1,0 +1,152 @@
+//! Finds deletions in the backups' log of changes.
+
+use super::Cluster;
+use super::revert::FIELD_MANAGER;
+use crate::Point;
+use crate::backups::{Event, LogQuery, Moment};
+use crate::name::common_prefix;
+use crate::object::Object;
+use crate::{Name, document};
+use anyhow::Result;
+use jiff::Timestamp;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// A deletion that has at least begun. A graceful one begins with the put that sets `deletionTimestamp`.
+#[derive(Clone, Debug)]
+pub(super) struct Deletion {
+    /// The last revision before it began.
+    pub(super) before: i64,
+    /// The time of the delta in which it began.
+    pub(super) time: Timestamp,
+    /// The revision at which it was completed or cancelled.
+    pub(super) ended: Option<i64>,
+    /// Whether the object is the record of a release that Helm uninstalled.
+    pub(super) is_uninstall: bool,
+    /// The object's last state. The log lacks that of an object that had not changed for long.
+    pub(super) object: Option<Object>,
+    /// The last stored value that the log has.
+    pub(super) value: Vec<u8>,
+}
+
+impl Deletion {
+    pub(super) fn uid(&self) -> Option<&str> {
+        let uid = self.object.as_ref()?.uid.as_str();
+        if uid.is_empty() { None } else { Some(uid) }
+    }
+}
+
+type Logs = BTreeMap<Name, KeyLog>;
+
+pub(super) async fn of(cluster: &Cluster, names: &BTreeSet<Name>, after: Option<i64>) -> Result<Logs> {
+    read(cluster, &common_prefix(names), after, &|name| names.contains(name)).await
+}
+
+/// Follows all claims and volumes, whose keys share a prefix.
+pub(super) async fn of_storage(cluster: &Cluster) -> Result<Logs> {
+    read(cluster, "/registry/persistentvolume", None, &|_| true).await
+}
+
+pub(super) async fn read(
+    cluster: &Cluster,
+    scope: &str,
+    after: Option<i64>,
+    selects: &dyn Fn(&Name) -> bool,
+) -> Result<Logs> {
+    let mut logs = Logs::new();
+    let mut follow = |moment, event: Event<'_>| {
+        match event {
+            Event::Restore(restored) => logs.values_mut().for_each(|log| log.roll_back(restored)),
+            Event::Delete(name) if selects(&name) => logs.entry(name).or_default().delete(moment),
+            Event::Put { name, is_new, stored } if selects(&name) => {
+                let log = logs.entry(name.clone()).or_default();
+                if !is_new && is_edit(cluster, &name, &log.value, stored) {
+                    log.last_edit = Some(moment.revision);
+                }
+                log.put(moment, Object::decode(&name, moment.revision, stored, &cluster.keyring), stored);
+            }
+            _ => {}
+        }
+        Ok(())
+    };
+
+    let query =
+        LogQuery { scope: Some(scope), after: after.map(Point::Revision), with_values: true, ..LogQuery::default() };
+    cluster.backups.log(query, &mut follow).await?;
+
+    for log in logs.values_mut() {
+        // With `--keep-history`, Helm's last step is to mark the record again.
+        let kept = log.object.as_ref().filter(|object| helm_status(object) == Some("uninstalled"));
+        log.record(kept.map(|object| object.revision));
+    }
+    Ok(logs)
+}
+
+/// A revert does not count, so that repeating it does not bring the mistake back.
+fn is_edit(cluster: &Cluster, name: &Name, old: &[u8], new: &[u8]) -> bool {
+    let (Ok(old), Ok(new)) = (cluster.document(name, old), cluster.document(name, new)) else { return true };
+
+    let is_revert = document::managers(&old, &new).iter().any(|manager| manager == FIELD_MANAGER);
+    let is_same_object = old["metadata"]["uid"] == new["metadata"]["uid"];
+    is_same_object && !is_revert && document::content(old) != document::content(new)
+}
+
+fn helm_status(object: &Object) -> Option<&str> {
+    if object.labels.get("owner")? == "helm" { object.labels.get("status").map(String::as_str) } else { None }
+}
+
+pub(super) fn is_uninstalled(object: &Object) -> bool {
+    matches!(helm_status(object), Some("uninstalling" | "uninstalled"))
+}
+
+/// Follows the changes of one key.
+#[derive(Default)]
+pub(super) struct KeyLog {
+    /// Oldest first.
+    pub(super) deletions: Vec<Deletion>,
+    /// The revision of the last change of content since the last deletion.
+    pub(super) last_edit: Option<i64>,
+    /// When the current object began to terminate.
+    began: Option<Moment>,
+    object: Option<Object>,
+    value: Vec<u8>,
+}
+
+impl KeyLog {
+    fn put(&mut self, moment: Moment, object: Object, stored: &[u8]) {
+        if object.is_terminating || is_uninstalled(&object) {
+            self.began.get_or_insert(moment);
+        } else {
+            // A rescue still counts as a deletion, so that an interrupted undo finds it again.
+            self.record(Some(moment.revision));
+        }
+
+        self.object = Some(object);
+        self.value = stored.into();
+    }
+
+    fn delete(&mut self, moment: Moment) {
+        self.began.get_or_insert(moment);
+        self.record(Some(moment.revision));
+    }
+
+    /// Forgets the state that a restore of the whole cluster discarded.
+    fn roll_back(&mut self, restored_revision: i64) {
+        self.began.take_if(|moment| moment.revision > restored_revision);
+        self.last_edit.take_if(|revision| *revision > restored_revision);
+        self.object.take_if(|object| object.revision > restored_revision);
+    }
+
+    fn record(&mut self, ended: Option<i64>) {
+        let Some(Moment { revision, time }) = self.began.take() else { return };
+
+        self.last_edit = None;
+        self.deletions.push(Deletion {
+            before: revision - 1,
+            time,
+            ended,
+            is_uninstall: self.object.as_ref().is_some_and(is_uninstalled),
+            object: self.object.take(),
+            value: std::mem::take(&mut self.value),
+        });
+    }
+}

@@ -1,0 +1,77 @@
+//! Reads what the running cluster has in place of the past objects, and what they depend on.
+
+use super::allocators::{self, NodePorts};
+use super::past::Values;
+use super::plan::World;
+use super::{Cluster, Request, api, operators, replace, revert};
+use crate::Name;
+use crate::e2d_api::StoredKey;
+use crate::host::Disks;
+use crate::name::{CLAIMS, VOLUMES};
+use crate::object::{Details, Object};
+use anyhow::Result;
+use std::collections::{BTreeMap, BTreeSet};
+
+type Objects = BTreeMap<Name, Object>;
+
+/// Reads all Namespaces, claims and volumes.
+pub(super) async fn storage(cluster: &Cluster) -> Result<Objects> {
+    read(cluster, &["namespaces", CLAIMS, VOLUMES], &BTreeSet::new()).await
+}
+
+/// Reads [`World::live`]. It has all claims and volumes, because any of them may use a past object's disk.
+pub(super) async fn live(cluster: &Cluster, world: &World) -> Result<Objects> {
+    let mut names = BTreeSet::new();
+    for (name, object) in &world.past {
+        names.insert(name.clone());
+        names.extend(name.containers());
+        names.extend(object.owners.iter().filter_map(|uid| world.owners.get(uid)).cloned());
+        if let Details::Service { addresses, .. } = &object.details {
+            names.extend(addresses.iter().copied().map(allocators::ip_name));
+        }
+    }
+    read(cluster, &[CLAIMS, VOLUMES], &names).await
+}
+
+async fn read(cluster: &Cluster, resources: &[&str], names: &BTreeSet<Name>) -> Result<Objects> {
+    let mut live = Objects::new();
+    let mut collect = |name: Name, stored: &StoredKey| {
+        let object = Object::decode(&name, stored.mod_revision, &stored.value, &cluster.keyring);
+        live.insert(name, object);
+    };
+
+    cluster.etcd.get_many(names, &mut collect).await?;
+    for resource in resources {
+        cluster.etcd.objects(&Name::global(resource, "").key(), &mut collect).await?;
+    }
+    Ok(live)
+}
+
+pub(super) async fn refresh(
+    cluster: &Cluster,
+    disks: &dyn Disks,
+    request: &Request,
+    values: &Values,
+    world: &mut World,
+) -> Result<()> {
+    world.live = live(cluster, world).await?;
+    world.marked = operators::marked(cluster, world).await?;
+    world.claim_users = replace::claim_users(cluster, world).await?;
+    revert::observe(cluster, values, world).await?;
+
+    if world.past.keys().any(|name| name.resource == "services") {
+        world.node_ports = NodePorts::read(&cluster.etcd).await?;
+        world.service_cidrs = api::service_cidrs(&cluster.api).await?;
+    }
+
+    for (name, object) in world.past.iter().filter(|(name, _)| !world.live.contains_key(name)) {
+        let Details::Volume { disk, .. } = &object.details else { continue };
+        let checked = match disk {
+            Some((driver, handle)) => disks.exists(driver, handle).await?,
+            None => None,
+        };
+        let exists = checked.or(request.existing_disks.contains(&name.name).then_some(true));
+        world.disks.extend(exists.map(|exists| (name.clone(), exists)));
+    }
+    Ok(())
+}

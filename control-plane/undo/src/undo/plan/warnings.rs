@@ -1,0 +1,83 @@
+//! Says what other programs may do, or may have done, about a plan's objects.
+
+use super::{Verdict, Verdicts, World};
+use crate::Name;
+use crate::undo::operators::operator_finalizers;
+use std::collections::BTreeMap;
+
+const ARGO: &str = "Argo CD";
+/// The labels and annotations with which deployment tools mark their objects.
+const MARKS: [(&str, &str); 4] = [
+    ("argocd.argoproj.io/tracking-id", ARGO),
+    ("argocd.argoproj.io/instance", ARGO),
+    ("kustomize.toolkit.fluxcd.io/name", "Flux"),
+    ("helm.toolkit.fluxcd.io/name", "Flux"),
+];
+
+pub(in super::super) fn warnings(world: &World, verdicts: &Verdicts) -> Vec<String> {
+    let mut affected = BTreeMap::<String, Vec<&Name>>::new();
+    for (name, verdict) in verdicts {
+        let may_be_replaced = matches!(verdict, Verdict::Refuse(_)) && world.needs_replace_flag(name);
+        if !verdict.is_action() && !may_be_replaced {
+            continue;
+        }
+
+        let mut warn = |text| affected.entry(text).or_default().push(name);
+        if let Some(tool) = deployment_tool(world, name) {
+            warn(format!("{tool} manages it, and would change it back; suspend its sync or correct Git first"));
+        }
+        if let Some(text) = side_effect(world, name, verdict) {
+            warn(text.into());
+        }
+        for finalizer in world.live.get(name).into_iter().flat_map(operator_finalizers) {
+            match verdict {
+                // The service controller deletes the load balancer of a Service whose UID has changed.
+                _ if finalizer == "service.kubernetes.io/load-balancer-cleanup" => {}
+                Verdict::Replace => warn(format!(
+                    "the newer object's finalizer {finalizer:?} does not run, so clean up what it created"
+                )),
+                Verdict::Rescue if name.crd().is_some() => {
+                    warn(format!("the controller of {finalizer:?} may have begun its cleanup"));
+                }
+                _ => {}
+            }
+        }
+    }
+
+    let describe = |(text, names): (String, Vec<&Name>)| match names.len() {
+        1 => format!("{}: {text}", names[0]),
+        count => format!("{} and {} more: {text}", names[0], count - 1),
+    };
+    affected.into_iter().map(describe).collect()
+}
+
+fn side_effect(world: &World, name: &Name, verdict: &Verdict) -> Option<&'static str> {
+    let live = world.live.get(name)?;
+    let is_helm_record = name.helm_release().is_some();
+    let is_uninstalling = is_helm_record && live.labels.get("status").is_some_and(|status| status == "uninstalling");
+
+    match verdict {
+        _ if is_uninstalling => Some("if `helm uninstall` is still running, stop it, or it deletes this record"),
+        Verdict::Replace if is_helm_record => {
+            Some("delete any later records of the newer release, which Helm would take as current")
+        }
+        Verdict::Replace if name.resource == "serviceaccounts" => {
+            Some("its newer tokens stop working, so restart the Pods that use it")
+        }
+        Verdict::Rescue if !live.owners.is_empty() => {
+            Some("the garbage collector ignores it until kube-controller-manager restarts")
+        }
+        _ => None,
+    }
+}
+
+fn deployment_tool(world: &World, name: &Name) -> Option<&'static str> {
+    if world.applied_by_argo.contains(name) {
+        return Some(ARGO);
+    }
+
+    let object = world.live.get(name).unwrap_or(&world.past[name]);
+    let (_, tool) =
+        MARKS.into_iter().find(|(key, _)| object.labels.contains_key(*key) || object.annotations.contains_key(*key))?;
+    Some(tool)
+}

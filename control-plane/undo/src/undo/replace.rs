@@ -1,0 +1,136 @@
+//! Prepares the overwriting of objects that were recreated after their deletion.
+//!
+//! One put replaces each, so that its name is never free for a deployment pipeline to take again.
+
+use super::plan::{World, risks};
+use super::{Cluster, changed, disks, observe};
+use crate::e2d_api::key_write::Operation;
+use crate::e2d_api::{KeyWrite, StoredKey};
+use crate::edit::remove_owner;
+use crate::etcd::conditional;
+use crate::name::{CLAIMS, PREFIX, common_prefix};
+use crate::object::Header;
+use crate::{Commands, Name};
+use anyhow::Result;
+use e2d_terminal::output::note;
+use serde_json::Value;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Reads [`World::claim_users`].
+pub(super) async fn claim_users(cluster: &Cluster, world: &World) -> Result<BTreeMap<Name, String>> {
+    let newer = world.past.keys().filter(|name| name.resource == CLAIMS && world.newer(name).is_some());
+    let namespaces: BTreeSet<Name> = newer.map(|claim| claim.sibling("pods", "")).collect();
+
+    let mut users = BTreeMap::new();
+    let mut unreadable = None;
+    let mut add = |name: Name, stored: &StoredKey| {
+        let Ok(pod) = cluster.document(&name, &stored.value) else {
+            unreadable = Some(name);
+            return;
+        };
+        for volume in pod["spec"]["volumes"].as_array().into_iter().flatten() {
+            if let Some(claim) = volume["persistentVolumeClaim"]["claimName"].as_str() {
+                let reason =
+                    format!("{name} uses the newer claim; stop it with {}", how_to_stop(&name, &pod, &world.commands));
+                users.insert(name.sibling(CLAIMS, claim), reason);
+            }
+        }
+    };
+    if !namespaces.is_empty() {
+        cluster.etcd.objects(&common_prefix(&namespaces), &mut add).await?;
+    }
+
+    match unreadable {
+        Some(pod) => anyhow::bail!("cannot read {pod}, which may use a recreated claim"),
+        None => Ok(users),
+    }
+}
+
+fn how_to_stop(name: &Name, pod: &Value, commands: &Commands) -> String {
+    let owner = &pod["metadata"]["ownerReferences"][0];
+    let owner_name = owner["name"].as_str().unwrap_or_default();
+    let hash = pod["metadata"]["labels"]["pod-template-hash"].as_str();
+    let deployment = hash.and_then(|hash| owner_name.strip_suffix(hash)?.strip_suffix('-'));
+
+    let workload = match (owner["kind"].as_str(), deployment) {
+        (Some("StatefulSet"), _) => return stop_stateful_set(&name.sibling("statefulsets", owner_name), commands),
+        (Some("ReplicaSet"), Some(deployment)) => name.sibling("deployments", deployment),
+        (Some("ReplicaSet"), None) => name.sibling("replicasets", owner_name),
+        _ => return commands.kubectl("delete", name, &[]),
+    };
+    commands.kubectl("scale", &workload, &["--replicas", "0"])
+}
+
+/// `kubectl scale` alone would delete the claims of a set that has `whenScaled: Delete`.
+pub(super) fn stop_stateful_set(name: &Name, commands: &Commands) -> String {
+    let patch = r#"{"spec":{"replicas":0,"persistentVolumeClaimRetentionPolicy":{"whenScaled":"Retain"}}}"#;
+    commands.kubectl("patch", name, &["-p", patch])
+}
+
+/// The dependents of the newer objects, by their owner's UID.
+#[derive(Default)]
+pub(super) struct Dependents(BTreeMap<String, Vec<Name>>);
+
+/// Waits until the newer objects are backed up, retains their volumes, and finds their dependents.
+pub(super) async fn prepare(cluster: &Cluster, world: &World, names: &[&Name]) -> Result<Dependents> {
+    let Some(first) = names.first() else { return Ok(Dependents::default()) };
+
+    let revision = cluster.wait_for_backups(&world.commands).await?.to_string();
+    let command = world.commands.undo(first, &["--revision", &revision, "--replace"]);
+    note(&format!("the newer objects are backed up; to get one back, run a command such as {command}"));
+
+    let storage = observe::storage(cluster).await?;
+    let risks: Vec<_> = risks::unretained(&storage).filter(|risk| names.contains(&&risk.claim)).collect();
+    disks::retain_all(cluster, &risks).await?;
+    find_dependents(cluster, world, names).await
+}
+
+pub(super) async fn find_dependents(cluster: &Cluster, world: &World, names: &[&Name]) -> Result<Dependents> {
+    let mut by_owner: BTreeMap<_, _> = names.iter().map(|name| (world.live[*name].uid.clone(), Vec::new())).collect();
+    let mut add = |name: Name, stored: &StoredKey| {
+        let plain = cluster.keyring.decrypt(&name, &stored.value).unwrap_or_default();
+        for owner in Header::read(&plain).unwrap_or_default().owners {
+            by_owner.entry(owner).and_modify(|dependents| dependents.push(name.clone()));
+        }
+    };
+    cluster.etcd.objects(PREFIX, &mut add).await?;
+    Ok(Dependents(by_owner))
+}
+
+/// Returns the current revision of a newer object, if it is still as planned.
+pub(super) async fn revision_if_unchanged(cluster: &Cluster, world: &World, name: &Name) -> Result<i64> {
+    if name.resource == CLAIMS && claim_users(cluster, world).await?.contains_key(name) {
+        return Err(changed(&format!("a Pod began to use {name}")));
+    }
+
+    match (cluster.etcd.get(&name.key()).await?, world.overwritten.get(name)) {
+        (Some(now), Some(planned)) if cluster.content(name, &now.value)? == cluster.content(name, planned)? => {
+            Ok(now.mod_revision)
+        }
+        _ => Err(changed(&format!("{name} was changed or deleted"))),
+    }
+}
+
+impl Dependents {
+    /// Returns the writes that orphan the dependents of a batch's newer objects.
+    pub(super) async fn orphan(&self, cluster: &Cluster, world: &World, batch: &[&Name]) -> Result<Vec<KeyWrite>> {
+        let mut owners_of = BTreeMap::<&Name, Vec<&str>>::new();
+        for newer in batch.iter().filter_map(|name| world.newer(name)) {
+            for dependent in self.0.get(&newer.uid).into_iter().flatten().filter(|name| !batch.contains(name)) {
+                owners_of.entry(dependent).or_default().push(&newer.uid);
+            }
+        }
+
+        let mut writes = Vec::new();
+        for (name, owners) in owners_of {
+            let Some(StoredKey { mut value, mod_revision, lease, .. }) = cluster.etcd.get(&name.key()).await? else {
+                continue;
+            };
+            for uid in owners {
+                value = cluster.edit(name, &value, |plain| remove_owner(plain, uid))?;
+            }
+            writes.push(KeyWrite { lease, ..conditional(Operation::Put, name.key(), mod_revision, value) });
+        }
+        Ok(writes)
+    }
+}

@@ -1,0 +1,150 @@
+//! Adds the claims and volumes that an undo needs, but whose deletion began before its revision.
+//!
+//! `kubectl delete pv,pvc,statefulset` deletes in that order, and a claim or volume that is in use can be terminating
+//! for longer than the backups reach. Each is therefore taken from its last stored value, without the deletion.
+
+use super::deletions::{self, Deletion};
+use super::past::Values;
+use super::plan::{World, is_rescuable};
+use super::{Cluster, Lifetime};
+use crate::Name;
+use crate::edit::{clear_deletion, retain_volume};
+use crate::object::{ClaimTemplates, Details, Object, is_released};
+use anyhow::Result;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The last deletion of each claim and volume that began before the undo's revision.
+type Earlier = BTreeMap<Name, Deletion>;
+
+/// Adds to `world.past` and `values` the claims and volumes that the undo needs, but that were already terminating or
+/// deleted at `revision`. Without them, a restored `StatefulSet` would start with empty volumes.
+///
+/// `volumes` has the unselected volumes of that revision.
+pub(super) async fn complete(
+    cluster: &Cluster,
+    revision: i64,
+    volumes: &BTreeMap<Name, Object>,
+    world: &mut World,
+    values: &mut Values,
+) -> Result<()> {
+    // For each claim and volume, the last deletion that began before `revision`.
+    let mut earlier_deletions = Earlier::new();
+    let has_claim_templates = stateful_sets(world).any(|(.., templates)| !templates.names.is_empty());
+    if has_claim_templates {
+        for (name, history) in deletions::of_storage(cluster).await? {
+            if let Some(last) = history.deletions.into_iter().rfind(|deletion| deletion.before < revision) {
+                earlier_deletions.insert(name, last);
+            }
+        }
+    }
+
+    // A named object may have been terminating for longer than the backups reach.
+    for target in world.targets.clone().iter().filter(|target| is_rescuable(target)) {
+        include_as_undeleted(cluster, target, None, world, values)?;
+    }
+    for claim in needed_claims(world, &earlier_deletions) {
+        if let Some(deletion) = earlier_deletions.get(&claim) {
+            report_replacement(world, &claim, deletion);
+        }
+        include_as_undeleted(cluster, &claim, earlier_deletions.get(&claim), world, values)?;
+    }
+    // This comes after the claims, because those that were just added need their volumes too.
+    for volume in needed_volumes(world) {
+        if let Some(object) = volumes.get(&volume) {
+            world.past.insert(volume.clone(), object.clone());
+        }
+        include_as_undeleted(cluster, &volume, earlier_deletions.get(&volume), world, values)?;
+    }
+
+    // Set Released volumes to Retain, or their disks would be deleted as soon as they are restored.
+    retain_released(cluster, world, values)
+}
+
+/// A provisioner would delete the disk of a released volume before its claim could bind it again.
+fn retain_released(cluster: &Cluster, world: &mut World, values: &mut Values) -> Result<()> {
+    for (name, object) in &mut world.past {
+        let Details::Volume { is_retained, .. } = &mut object.details else { continue };
+        let stored = values.get(name)?;
+        if is_released(&cluster.keyring.decrypt(name, &stored)?) {
+            values.insert(name, &cluster.edit(name, &stored, retain_volume)?)?;
+            *is_retained = true;
+        }
+    }
+    Ok(())
+}
+
+fn stateful_sets(world: &World) -> impl Iterator<Item = (&Name, &Object, &ClaimTemplates)> {
+    world.past.iter().filter(|(name, _)| !world.only_edited.contains(name)).filter_map(|(name, object)| {
+        match &object.details {
+            Details::StatefulSet(templates) if !object.is_terminating => Some((name, object, templates)),
+            _ => None,
+        }
+    })
+}
+
+/// Returns the claims that the restored `StatefulSets` would replace with empty ones.
+fn needed_claims(world: &World, earlier: &Earlier) -> BTreeSet<Name> {
+    let mut needed = BTreeSet::new();
+    for (set, object, templates) in stateful_sets(world) {
+        let deleted_in_its_lifetime =
+            earlier.iter().filter(|(_, deletion)| Some(deletion.time) >= object.created).map(|(name, _)| name);
+        let is_stopped = templates.ordinals.is_empty();
+
+        for claim in world.past.keys().chain(deleted_in_its_lifetime) {
+            let Some(ordinal) = templates.ordinal(set, claim) else { continue };
+            if is_stopped || templates.ordinals.contains(&ordinal) {
+                needed.insert(claim.clone());
+            }
+        }
+    }
+    needed
+}
+
+fn needed_volumes(world: &World) -> Vec<Name> {
+    let volumes = world.past.values().filter_map(|object| match &object.details {
+        Details::BoundClaim { volume } if !object.is_terminating => Some(volume.clone()),
+        _ => None,
+    });
+    volumes.collect()
+}
+
+/// A `StatefulSet` that outlives its claim creates an empty one, so the data may be in the claim before it.
+fn report_replacement(world: &World, claim: &Name, deletion: &Deletion) {
+    let is_replaced = world.past.get(claim).is_some_and(|selected| deletion.uid() != Some(&selected.uid));
+    if is_replaced {
+        let lifetime = Lifetime::new(deletion.object.as_ref(), Some(deletion));
+        let command =
+            world.commands.undo(world.targets.first().unwrap_or(claim), &["--revision", &deletion.before.to_string()]);
+        e2d_terminal::output::note(&format!(
+            "{claim} had replaced an older claim ({lifetime}); for that one, run {command}"
+        ));
+    }
+}
+
+/// Selects an object as it was before its deletion.
+fn include_as_undeleted(
+    cluster: &Cluster,
+    name: &Name,
+    deletion: Option<&Deletion>,
+    world: &mut World,
+    values: &mut Values,
+) -> Result<()> {
+    if let Some(deletion) = deletion
+        && !world.past.contains_key(name)
+    {
+        let object = deletion.object.clone().unwrap_or_else(|| {
+            let problem = format!("it was deleted earlier; undo that first: {}", world.commands.undo(name, &[]));
+            Object { problem: Some(problem), ..Object::default() }
+        });
+        values.insert(name, &deletion.value)?;
+        world.past.insert(name.clone(), object);
+    }
+
+    if let Some(object) = world.past.get_mut(name)
+        && object.is_terminating
+    {
+        values.insert(name, &cluster.edit(name, &values.get(name)?, clear_deletion)?)?;
+        object.is_terminating = false;
+    }
+    Ok(())
+}
