@@ -48,7 +48,7 @@ async fn only_an_oversized_watch_response_is_fragmented() {
     let client = node.serve().await.with_timeout(Duration::from_mins(1));
     let mut raw = client.raw();
     for key in 0..70 {
-        raw.put(vec![key + 1; 256 << 10], vec![0; 768 << 10], None).await.unwrap();
+        raw.put(vec![key + 1; 128 << 10], vec![0; 896 << 10], None).await.unwrap();
     }
     let mut changes = client.follow(Revision(2)).await.unwrap();
     for revision in 2..72 {
@@ -59,6 +59,6 @@ async fn only_an_oversized_watch_response_is_fragmented() {
     raw.delete("", Some(etcd_client::DeleteOptions::new().with_all_keys())).await.unwrap();
     assert_eq!(changes.next().await.unwrap().len(), 70);
     // The metric may count the previous response's last fragment late. The other two responses confirm the new watch
-    // and carry the 17 MiB of deletions.
+    // and carry the 9 MiB of deletions, which are below the limit for a whole response.
     assert!(responses(&node).await - before <= 3);
 }
