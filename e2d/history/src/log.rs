@@ -41,6 +41,11 @@ impl History {
         Ok(self.inventory.log_start())
     }
 
+    /// Returns whether the backups have an older state than that of a revision.
+    pub fn has_snapshot_before(&self, revision: Revision) -> bool {
+        self.inventory.snapshots.first().is_some_and(|first| first.revision < revision)
+    }
+
     /// Returns the revision after which the changes since a time begin.
     pub async fn log_start_at(&mut self, time: Timestamp) -> Result<Revision, HistoryError> {
         match self.point_at(Some(time)).await {

@@ -69,8 +69,11 @@ impl LogArgs {
         };
 
         // A cluster starts at revision 1, so a later default start means that older changes are unavailable.
-        let is_truncated = since.is_none() && after.0 > 1;
-        let limit = if is_truncated { "; the deltas just before these are expired or missing" } else { "" };
+        let limit = match since {
+            None if history.has_snapshot_before(after) => "; the deltas just before these are expired or missing",
+            None if after.0 > 1 => "; the backups begin there",
+            _ => "",
+        };
         note(&format!("searched the changes from revision {after} to {until}{limit}"));
         Ok(())
     }
