@@ -10,7 +10,7 @@ use anyhow::Result;
 use camino::Utf8PathBuf;
 use clap::Args;
 use control_plane_undo::changes::{self, Change, Query};
-use control_plane_undo::summary::{self, Burst};
+use control_plane_undo::summary;
 use control_plane_undo::undo::PointArguments;
 use control_plane_undo::{Backups, Filter, Keyring, Point};
 use e2d_terminal::conventions::Flags as _;
@@ -40,11 +40,11 @@ pub struct HistoryArgs {
     /// Show only deletions
     #[arg(long)]
     deleted: bool,
-    /// Group the last hour's changes into bursts without routine churn, and print the command that undoes each
+    /// Group what people did in the last hour into bursts, and print the command that undoes each
     #[arg(long)]
     summary: bool,
-    /// Show the changed fields and their field manager
-    #[arg(long, requires = "object", conflicts_with_all = ["deleted", "summary"])]
+    /// Show the changed fields and their field manager, and leave out status updates
+    #[arg(long, conflicts_with_all = ["deleted", "summary"])]
     diff: bool,
     /// Show the values of Secrets in the diff, in base64
     #[arg(long, requires = "diff")]
@@ -75,28 +75,33 @@ impl HistoryArgs {
     }
 
     async fn print_summary(&self, source: &impl Source, backups: &Backups, keyring: &Keyring) -> Result<()> {
-        let commands = self.source.commands();
-        let mut bursts = summary::read(backups, keyring, &self.filter, self.since(), &commands).await?;
-        if bursts.is_empty() && source.is_standalone() {
+        let commands = &self.source.commands();
+        let query =
+            summary::Query { filter: &self.filter, since: self.since(), only_deletions: self.deleted, commands };
+        let items = Box::pin(summary::read(backups, keyring, &query)).await?;
+        if items.is_empty() && source.is_standalone() {
             backups.check_prefix().await?;
-        }
-        if self.deleted {
-            bursts.retain(|burst| burst.event == "deleted");
         }
 
         if self.output == Format::Json {
-            return print(&output::json(&bursts).map_err(Reported)?);
+            return print(&output::json(&items).map_err(Reported)?);
         }
-        if bursts.is_empty() {
-            output::note("found no burst of deletions or edits in the searched backups");
+        if items.is_empty() {
+            output::note("found no burst of changes in the searched backups");
         }
-        print(&bursts.iter().map(Burst::describe).collect::<Vec<_>>().join("\n"))
+        print(&summary::describe(&items))
     }
 
     /// Prints each change as it is found, so the first one also prints the table's heading or opens the JSON array.
     async fn print_changes(&self, source: &impl Source, backups: &Backups, keyring: &Keyring) -> Result<()> {
         let mut is_empty = true;
+        let mut status_updates = 0;
         let mut print_change = |change: Change| {
+            if self.output == Format::Table && change.is_bookkeeping() {
+                status_updates += 1;
+                return Ok(());
+            }
+
             let is_first = std::mem::replace(&mut is_empty, false);
             if self.output == Format::Json {
                 return print(&format!("{}\n{}", if is_first { "[" } else { "," }, json!(change)));
@@ -114,14 +119,18 @@ impl HistoryArgs {
             shows_secrets: self.show_secrets,
         };
         changes::read(backups, keyring, &query, &mut print_change).await?;
-        if is_empty && source.is_standalone() {
+        if is_empty && status_updates == 0 && source.is_standalone() {
             backups.check_prefix().await?;
         }
 
         if self.output == Format::Json {
             return print(if is_empty { "[]\n" } else { "\n]\n" });
         }
-        if is_empty {
+        if status_updates > 0 {
+            output::note(&format!(
+                "left out the writes that changed only a status or other bookkeeping ({status_updates})"
+            ));
+        } else if is_empty {
             output::note("no object in the searched backups matches");
         }
         Ok(())

@@ -22,6 +22,7 @@ impl SourceArgs {
             source_flags: [self.site.flags(), self.settings.flags()].concat(),
             kubectl_flags: self.settings.kubectl_flags(),
             epoch: self.settings.earlier_epoch(),
+            is_plugin: self.settings.is_plugin(),
         }
     }
 
@@ -42,11 +43,17 @@ pub(super) trait SourceCommand {
     fn run(&self) -> Result<(), Failure> {
         let args = self.source();
         if !args.is_standalone() {
-            return args.site.run(
+            let mut outcome = args.site.run(
                 Self::NAME,
                 async |site| Box::pin(self.run_on(&AnySource::Local(site))).await,
                 async |site| Box::pin(self.run_on(&AnySource::Aws(site))).await,
             );
+            if let Err(failure) = &mut outcome
+                && !args.site.selects_cluster()
+            {
+                suggest_other_clusters(failure, Self::NAME);
+            }
+            return outcome;
         }
 
         args.site.target.configure_progress();
@@ -57,6 +64,21 @@ pub(super) trait SourceCommand {
         runtime.shutdown_background();
         outcome.map_err(super::failed)
     }
+}
+
+/// Without a cluster file, the operator may well have a cluster that `control-plane` did not create.
+fn suggest_other_clusters(failure: &mut Failure, command: &str) {
+    let Failure::Other { complaints, .. } = failure else { return };
+    let Some(report) = complaints.last_mut() else { return };
+
+    let mut hint =
+        "for a cluster that `e2d agent` backs up, such as kubeadm's, run this on its node with --kubeconfig and \
+                    --e2d-data-dir"
+            .to_owned();
+    if command != "browse" {
+        hint = format!("{hint}, or run `kubectl e2d {command}` (see docs/kubernetes/undo-any-cluster.md)");
+    }
+    report.hint = Some(format!("{hint}; otherwise, {}", report.hint.as_deref().unwrap_or("pass --file")));
 }
 
 #[cfg(test)]
@@ -76,6 +98,16 @@ mod tests {
         let args = parse(line).unwrap();
         assert!(args.is_standalone());
         assert_eq!(args.commands().source_flags.join(" "), line);
+    }
+
+    #[test]
+    fn the_plugins_commands_repeat_the_operators_kubectl_flags() {
+        let commands =
+            parse("--plugin --plugin-flag --context --plugin-flag prod --etcd-prefix /g/").unwrap().commands();
+
+        assert!(commands.is_plugin);
+        assert_eq!(commands.source_flags.join(" "), "--context prod --etcd-prefix /g/");
+        assert_eq!(commands.kubectl_flags.join(" "), "--context prod");
     }
 
     #[test]

@@ -17,10 +17,11 @@ use e2d_terminal::output::{self, Format};
 #[command(
     after_help = "Restores deleted objects and everything that was deleted with them, with the same UIDs, by default \
     from just before the deletion began. It writes them to etcd directly, which bypasses admission. Without --yes, it \
-    only previews. To finish an interrupted undo, run it again.\n\n\
+    only previews. With --yes, it checks the result, and prints the command that takes it back. To finish an \
+    interrupted undo, run it again.\n\n\
     If an unfinished deletion would destroy a disk, --yes first sets the volume's reclaim policy to Retain.\n\n\
     Examples:\n  control-plane undo namespace shop --dry-run\n  control-plane undo deployment/web -n shop --yes\n  \
-    control-plane undo --since 10m -n shop\n  control-plane undo --helm-release web -n shop\n  \
+    control-plane undo --since 10m -n shop --revert --delete-created\n  control-plane undo --helm-release web -n shop\n  \
     control-plane undo secret/login -n shop --revert"
 )]
 pub struct UndoArgs {

@@ -2,6 +2,7 @@
 
 use anyhow::{Context, Result, anyhow};
 use camino::Utf8Path;
+use http::header::{HeaderValue, USER_AGENT};
 use kube::api::{Api, ListParams};
 use kube::config::{KubeConfigOptions, Kubeconfig, KubeconfigError};
 use kube::{Client, Config};
@@ -63,6 +64,8 @@ pub(crate) async fn config(kubeconfig: Result<Kubeconfig, KubeconfigError>, cont
     // Otherwise the time that a pooled connection was idle counts against the next request's timeout.
     config.reset_reader_on_write = true;
     config.default_retry = false;
+    // The API server takes a write's field manager from this, by which `history` tells our writes from people's.
+    config.headers.push((USER_AGENT, HeaderValue::from_static("control-plane")));
     // Proxy support is not compiled in, and HTTPS_PROXY would make the client fail even for hosts in NO_PROXY.
     config.proxy_url = None;
     Ok(config)

@@ -79,8 +79,10 @@ pub(crate) struct LogQuery<'a> {
 
 /// The output of `e2d keys revision`.
 #[derive(Deserialize)]
-struct Position {
-    revision: i64,
+pub(crate) struct Position {
+    pub(crate) revision: i64,
+    /// Set only in an agent's backups.
+    pub(crate) epoch: Option<u64>,
 }
 
 impl Backups {
@@ -154,9 +156,14 @@ impl Backups {
         Ok(position.revision)
     }
 
-    async fn position(&self, point: &Point) -> Result<(Position, Vec<String>)> {
+    pub(crate) async fn position(&self, point: &Point) -> Result<(Position, Vec<String>)> {
         let arguments = ["keys", "revision", &point.argument("--at"), "--epoch", self.epoch_argument()];
         self.json(&arguments, "find that point").await
+    }
+
+    /// Returns the entries of `e2d snapshot list`, of all epochs.
+    pub(crate) async fn snapshot_list(&self) -> Result<Vec<serde_json::Value>> {
+        Ok(self.json(&["snapshot", "list"], "list the snapshots").await?.0)
     }
 
     /// Returns the etcd cluster ID in the manifest of the latest verified snapshot.

@@ -4,6 +4,7 @@ use super::backups::{Event, LogQuery, Moment};
 use super::document::{self, FieldChange};
 use super::name::PREFIX;
 use super::object::Header;
+use super::spool::{Span, Spool};
 use super::{Backups, Filter, Keyring, Name};
 use crate::Point;
 use anyhow::{Context as _, Result};
@@ -49,6 +50,11 @@ pub(crate) struct Diff {
 }
 
 impl Change {
+    /// Returns whether the diff shows that only the status or other bookkeeping has changed.
+    pub fn is_bookkeeping(&self) -> bool {
+        self.diff.as_ref().is_some_and(|diff| diff.problem.is_none() && diff.fields.iter().all(FieldChange::is_copy))
+    }
+
     /// Formats a row of the table.
     pub fn describe(&self) -> String {
         let Change { time, revision, .. } = self;
@@ -64,15 +70,11 @@ impl Change {
         let details = match &self.diff {
             None => "\n".into(),
             Some(Diff { problem: Some(problem), .. }) => format!(" ({problem})\n"),
-            Some(Diff { fields, .. }) if fields.is_empty() => " (only its status or bookkeeping)\n".into(),
             Some(Diff { managers, fields, .. }) => {
+                let shown = fields.iter().filter(|field| !field.is_copy());
                 let managers =
                     if managers.is_empty() { "an unknown field manager".into() } else { managers.join(", ") };
-                format!(
-                    " by {}\n{}",
-                    managers.escape_debug(),
-                    fields.iter().map(ToString::to_string).collect::<String>()
-                )
+                format!(" by {}\n{}", managers.escape_debug(), shown.map(ToString::to_string).collect::<String>())
             }
         };
         format!("{time:.0}  {revision:11}  {event:8}  {object}{details}")
@@ -84,7 +86,8 @@ struct Reader<'a> {
     keyring: &'a Keyring,
     terminating: BTreeSet<Name>,
     /// The last stored values, for a diff.
-    previous: BTreeMap<Name, Vec<u8>>,
+    previous: BTreeMap<Name, Span>,
+    spool: Spool,
     last_revision: i64,
 }
 
@@ -95,18 +98,21 @@ pub async fn read(
     query: &Query,
     each: &mut dyn FnMut(Change) -> Result<()>,
 ) -> Result<()> {
-    let mut reader =
-        Reader { query, keyring, terminating: BTreeSet::new(), previous: BTreeMap::new(), last_revision: 0 };
+    let mut reader = Reader {
+        query,
+        keyring,
+        terminating: BTreeSet::new(),
+        previous: BTreeMap::new(),
+        spool: Spool::new()?,
+        last_revision: 0,
+    };
 
     let mut after = query.since.clone();
     if query.with_diff {
         let start = backups.start(after).await?;
         after = Some(Point::Revision(start));
 
-        let mut remember = |moment, event: Event<'_>| {
-            reader.follow(moment, event);
-            Ok(())
-        };
+        let mut remember = |moment, event: Event<'_>| reader.follow(moment, event).map(drop);
         // The oldest deltas can outlive their snapshot. The first diff then says that it is unknown.
         if backups.state(PREFIX, start, &mut remember).await.is_err() {
             reader.previous.clear();
@@ -114,7 +120,7 @@ pub async fn read(
     }
 
     let log = LogQuery { after, with_values: !query.only_deletions, with_notes: true, ..LogQuery::default() };
-    backups.log(log, &mut |moment, event| reader.follow(moment, event).map_or(Ok(()), &mut *each)).await?;
+    backups.log(log, &mut |moment, event| reader.follow(moment, event)?.map_or(Ok(()), &mut *each)).await?;
     Ok(())
 }
 
@@ -124,7 +130,7 @@ impl Reader<'_> {
         !is_noise && self.query.filter.matches_name(name)
     }
 
-    fn follow(&mut self, Moment { revision, time }: Moment, event: Event<'_>) -> Option<Change> {
+    fn follow(&mut self, Moment { revision, time }: Moment, event: Event<'_>) -> Result<Option<Change>> {
         let change = match event {
             Event::Restore(restored) => {
                 if restored < self.last_revision {
@@ -139,16 +145,16 @@ impl Reader<'_> {
                 Change { event: "deleted", name: Some(name), ..Change::default() }
             }
             Event::Put { name, is_new, stored } if !self.query.only_deletions && self.selects(&name) => {
-                self.put(name, is_new, stored)
+                self.put(name, is_new, stored)?
             }
-            _ => return None,
+            _ => return Ok(None),
         };
 
         self.last_revision = revision;
-        Some(Change { time, revision, ..change })
+        Ok(Some(Change { time, revision, ..change }))
     }
 
-    fn put(&mut self, name: Name, is_new: bool, stored: &[u8]) -> Change {
+    fn put(&mut self, name: Name, is_new: bool, stored: &[u8]) -> Result<Change> {
         let mut change = Change { event: if is_new { "created" } else { "changed" }, ..Change::default() };
 
         let plain = self.keyring.decrypt(&name, stored).unwrap_or_default();
@@ -163,19 +169,20 @@ impl Reader<'_> {
                 let unknown = |error: anyhow::Error| Diff { problem: Some(error.to_string()), ..Diff::default() };
                 change.diff = Some(self.diff(&name, stored).unwrap_or_else(unknown));
             }
-            self.previous.insert(name.clone(), stored.into());
+            self.previous.insert(name.clone(), self.spool.push(stored)?);
         }
-        Change { name: Some(name), ..change }
+        Ok(Change { name: Some(name), ..change })
     }
 
     fn diff(&self, name: &Name, stored: &[u8]) -> Result<Diff> {
         let previous = self.previous.get(name).context("the state before this change is unknown")?;
-        let old = document::parse(&self.keyring.decrypt(name, previous)?)?;
+        let old = document::parse(&self.keyring.decrypt(name, &self.spool.get(*previous)?)?)?;
         let new = document::parse(&self.keyring.decrypt(name, stored)?)?;
 
         let managers = document::managers(&old, &new);
         let hides_values = name.resource == "secrets" && !self.query.shows_secrets;
-        let fields = document::diff(&document::content(old), &document::content(new), hides_values);
+        let fields =
+            document::diff(&document::content_and_lifecycle(old), &document::content_and_lifecycle(new), hides_values);
         Ok(Diff { managers, fields, problem: None })
     }
 }

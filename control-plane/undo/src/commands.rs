@@ -1,6 +1,7 @@
 //! Formats suggested commands, so that they can be pasted into a shell.
 
 use super::Name;
+use std::fmt;
 use std::str::FromStr;
 
 #[derive(Clone, Debug, Default)]
@@ -10,9 +11,15 @@ pub struct Commands {
     pub kubectl_flags: Vec<String>,
     /// The `--epoch` of an agent's backups. `None` stands for the latest.
     pub epoch: Option<String>,
+    /// Whether the operator has typed `kubectl e2d`.
+    pub is_plugin: bool,
 }
 
 impl Commands {
+    pub(crate) fn in_epoch(&self, epoch: Option<String>) -> Self {
+        Self { epoch, ..self.clone() }
+    }
+
     pub(crate) fn summary(&self) -> String {
         self.control_plane("history", &[], &["--summary"])
     }
@@ -22,7 +29,9 @@ impl Commands {
     }
 
     pub(crate) fn control_plane(&self, verb: &str, arguments: &[String], flags: &[&str]) -> String {
-        let mut words = vec!["control-plane", verb];
+        // The plugin has no `browse`, which starts servers on the operator's machine.
+        let is_plugin = self.is_plugin && verb != "browse";
+        let mut words = if is_plugin { vec!["kubectl", "e2d", verb] } else { vec!["control-plane", verb] };
         words.extend(arguments.iter().map(String::as_str));
         words.extend(flags);
         if let Some(epoch) = &self.epoch {
@@ -56,8 +65,23 @@ pub(crate) struct Window {
 }
 
 impl Window {
+    /// Returns the window of one revision.
+    pub(crate) fn only(revision: i64) -> Self {
+        Self { after: revision - 1, until: revision }
+    }
+
+    pub(crate) fn is_empty(self) -> bool {
+        self.after >= self.until
+    }
+
     pub(crate) fn arguments(self) -> [String; 2] {
-        ["--revisions".into(), format!("{}..{}", self.after + 1, self.until)]
+        ["--revisions".into(), self.to_string()]
+    }
+}
+
+impl fmt::Display for Window {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}..{}", self.after + 1, self.until)
     }
 }
 

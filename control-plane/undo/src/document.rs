@@ -5,12 +5,15 @@ mod changes;
 mod crd;
 mod decoder;
 mod managed_fields;
+mod merge;
+pub(crate) mod quick;
 mod schema;
 #[cfg(test)]
 mod tests;
 
 pub(crate) use changes::{FieldChange, diff};
-pub(crate) use managed_fields::managers;
+pub(crate) use managed_fields::{creators, hand_back, is_kubernetes, is_status_write, managers, managers_of_owners};
+pub(crate) use merge::Inverse;
 
 use super::protobuf::{self, Message, meta};
 use anyhow::{Context as _, Result, ensure};
@@ -112,6 +115,51 @@ pub(crate) fn content(mut document: Value) -> Value {
         remove_unset(&mut document);
     }
     document
+}
+
+/// Returns a document with other [`content`].
+pub(crate) fn with_content(mut document: Value, mut new: Value) -> Value {
+    let old = content(document.clone());
+    for field in old.as_object().into_iter().flat_map(Map::keys).filter(|field| *field != "metadata") {
+        remove(&mut document, field);
+    }
+
+    let mut edited = remove(&mut new, "metadata").unwrap_or_default();
+    let metadata = &mut document["metadata"];
+    let entries_of = |map: Option<Value>| map.and_then(|map| map.as_object().cloned()).unwrap_or_default();
+
+    let mut annotations = entries_of(remove(metadata, "annotations"));
+    annotations.retain(|key, _| is_controller_annotation(key));
+    annotations.extend(entries_of(remove(&mut edited, "annotations")));
+    set(metadata, "annotations", (!annotations.is_empty()).then(|| annotations.into()));
+    set(metadata, "labels", remove(&mut edited, "labels"));
+
+    for (field, value) in entries_of(Some(new)) {
+        document[field] = value;
+    }
+    document
+}
+
+/// Returns the [`content`] with the owners and finalizers, which decide when the object is deleted.
+pub(crate) fn content_and_lifecycle(mut document: Value) -> Value {
+    let fields = ["ownerReferences", "finalizers"].map(|field| (field, remove(&mut document["metadata"], field)));
+
+    let mut shown = content(document);
+    for (field, value) in fields {
+        set(&mut shown["metadata"], field, value);
+    }
+    shown
+}
+
+/// Returns the values of the protobuf fields that this release does not know.
+pub(crate) fn unknown_fields(value: &Value) -> Vec<&Value> {
+    match value {
+        Value::Object(fields) => fields
+            .iter()
+            .flat_map(|(name, field)| if name.starts_with('#') { vec![field] } else { unknown_fields(field) })
+            .collect(),
+        _ => items(value).iter().flat_map(unknown_fields).collect(),
+    }
 }
 
 /// Removes nulls and empty lists, which protobuf cannot tell from absent fields.

@@ -3,10 +3,10 @@
 #[cfg(test)]
 mod tests;
 
-use super::document::{self, is_controller_annotation, remove, set};
+use super::document::{self, remove, set};
 use super::protobuf::{self, Message, meta};
 use anyhow::Result;
-use serde_json::{Map, Value};
+use serde_json::Value;
 
 const JSON: &str = "application/json";
 const PROTOBUF: &str = "application/vnd.kubernetes.protobuf";
@@ -106,48 +106,6 @@ pub(crate) fn request_body(plain: &[u8]) -> Result<(Vec<u8>, &'static str)> {
         return Ok((plain.to_vec(), PROTOBUF));
     }
     Ok((serde_json::to_vec(&document::parse(plain)?)?, JSON))
-}
-
-/// Returns the body and content type of an update that gives the live object the `document::content` of the past one.
-pub(crate) fn update_body(past: &[u8], live: &[u8], resource_version: i64) -> Result<(Vec<u8>, &'static str)> {
-    let resource_version = resource_version.to_string();
-    if let (Some(past), Some(live)) = (protobuf::envelope(past), protobuf::envelope(live)) {
-        let body = protobuf_update(past.get(2), live.get(2), &resource_version);
-        return Ok((protobuf::repack(past, &body), PROTOBUF));
-    }
-
-    let update = json_update(document::parse_strictly(past)?, document::parse(live)?, &resource_version);
-    Ok((serde_json::to_vec(&update)?, JSON))
-}
-
-/// Keeps the past status, which the API server ignores in an update of a built-in kind.
-fn protobuf_update(past: Message<'_>, live: Message<'_>, resource_version: &str) -> Vec<u8> {
-    let is_reverted = |number: u32, entry: Message<'_>| match number {
-        meta::LABELS => true,
-        meta::ANNOTATIONS => !is_controller_annotation(&entry.get(1).text()),
-        _ => false,
-    };
-
-    let mut metadata = live.get(METADATA).retain(|number, entry| !is_reverted(number, entry));
-    metadata.extend(past.get(METADATA).retain(is_reverted));
-    past.with(METADATA, &Message(&metadata).with(meta::RESOURCE_VERSION, resource_version.as_bytes()))
-}
-
-fn json_update(mut past: Value, mut live: Value, resource_version: &str) -> Value {
-    let annotations_of = |object: &Value| object["metadata"]["annotations"].as_object().cloned().unwrap_or_default();
-    let reverted = annotations_of(&past).into_iter().filter(|(key, _)| !is_controller_annotation(key));
-    let kept = annotations_of(&live).into_iter().filter(|(key, _)| is_controller_annotation(key));
-    let annotations: Map<String, Value> = reverted.chain(kept).collect();
-
-    let mut metadata = live["metadata"].take();
-    metadata["annotations"] = annotations.into();
-    metadata["resourceVersion"] = resource_version.into();
-    set(&mut metadata, "labels", remove(&mut past["metadata"], "labels"));
-    past["metadata"] = metadata;
-
-    // An update writes the status of a custom resource that has no status subresource.
-    set(&mut past, "status", remove(&mut live, "status"));
-    past
 }
 
 /// Applies whichever edit suits the value's format.

@@ -126,6 +126,17 @@ impl Keyring {
         self.encrypt(self.scheme_of(name, stored)?, name, plain)
     }
 
+    /// Edits a stored value, and keeps its encryption.
+    pub(crate) fn edit(
+        &self,
+        name: &Name,
+        stored: &[u8],
+        change: impl FnOnce(&[u8]) -> Result<Vec<u8>>,
+    ) -> Result<Vec<u8>> {
+        let plain = change(&self.decrypt(name, stored)?)?;
+        self.encrypt_like(name, stored, plain)
+    }
+
     pub(crate) fn encrypt(&self, scheme: Scheme, name: &Name, plain: Vec<u8>) -> Result<Vec<u8>> {
         let key = match scheme {
             Scheme::Plain => return Ok(plain),

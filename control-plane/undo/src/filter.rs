@@ -3,6 +3,7 @@
 use super::object::Object;
 use super::{Name, Pattern};
 use kube::core::{Expression, SelectorExt as _};
+use std::collections::BTreeSet;
 use std::str::FromStr;
 
 #[derive(Clone, Debug, Default)]
@@ -12,6 +13,8 @@ pub struct Filter {
     pub(crate) namespace: Option<String>,
     pub(crate) labels: Option<LabelSelector>,
     pub(crate) helm_release: Option<String>,
+    /// The objects of an undo that is being taken back. No other object matches.
+    pub(crate) undone: Option<BTreeSet<Name>>,
 }
 
 impl Filter {
@@ -35,6 +38,10 @@ impl Filter {
     }
 
     pub(crate) fn matches_name(&self, name: &Name) -> bool {
+        if let Some(undone) = &self.undone {
+            return undone.contains(name);
+        }
+
         // The namespace is that of the release, whose objects can be anywhere.
         let is_in_scope =
             self.namespace.is_none() || self.helm_release.is_some() || self.namespace.as_ref() == name.scope();

@@ -5,14 +5,16 @@
 //!
 //! | modules | role |
 //! |---|---|
-//! | `host`, `backups`, `etcd` | read the backups and the running etcd |
+//! | `host`, `backups`, `catalog`, `etcd` | read the backups and the running etcd |
 //! | `name`, `encryption`, `object`, `document` | interpret the API server's keys and values |
-//! | `timeline` | indexes the objects of a time window |
+//! | `timeline`, `change` | index the objects of a time window, and say who changed them |
 //! | [`changes`], [`summary`], [`undo`] | the commands |
 
 #![allow(clippy::must_use_candidate, reason = "not a public API")]
 
 mod backups;
+mod catalog;
+mod change;
 pub mod changes;
 mod code;
 mod commands;

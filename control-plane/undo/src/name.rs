@@ -124,11 +124,16 @@ impl Name {
 
     /// Returns the arguments that select the object in kubectl and in `undo`.
     pub(crate) fn arguments(&self) -> Vec<String> {
-        let mut words = vec![format!("{}/{}", self.resource, self.name)];
+        let mut words = vec![self.argument()];
         if let Some(namespace) = &self.namespace {
             words.extend(["-n".into(), namespace.clone()]);
         }
         words
+    }
+
+    /// Returns `KIND/NAME`, without the namespace.
+    pub(crate) fn argument(&self) -> String {
+        format!("{}/{}", self.resource, self.name)
     }
 
     /// Returns the prefix of all objects with the same resource and namespace.

@@ -10,7 +10,8 @@ use super::document::{self, items};
 use super::encryption::Keyring;
 use super::name::{CLAIMS, CRDS, Name, VOLUMES};
 use anyhow::{Result, ensure};
-use jiff::Timestamp;
+use base64ct::{Base64, Encoding as _};
+use jiff::{SignedDuration, Timestamp};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::IpAddr;
@@ -29,6 +30,8 @@ pub(crate) struct Object {
     pub(crate) created: Option<Timestamp>,
     /// The UIDs of its owners.
     pub(crate) owners: Vec<String>,
+    /// The first of them.
+    pub(crate) owner: Option<Owner>,
     /// Whether one of its owners is its controller.
     pub(crate) is_controlled: bool,
     pub(crate) labels: BTreeMap<String, String>,
@@ -36,9 +39,18 @@ pub(crate) struct Object {
     pub(crate) annotations: BTreeMap<String, String>,
     pub(crate) finalizers: Vec<String>,
     pub(crate) is_terminating: bool,
+    /// When Kubernetes deletes it: a finished Job after its TTL, or a bootstrap token.
+    pub(crate) expires: Option<Timestamp>,
     pub(crate) details: Details,
     /// Why the object cannot be decrypted or decoded.
     pub(crate) problem: Option<String>,
+}
+
+/// What an owner reference says, even if that owner does not exist.
+#[derive(Clone, Debug)]
+pub(crate) struct Owner {
+    pub(crate) kind: String,
+    pub(crate) name: String,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -69,11 +81,15 @@ pub(crate) enum Details {
 }
 
 /// What determines the names of a `StatefulSet`'s claims.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ClaimTemplates {
     pub(crate) names: Vec<String>,
     /// The ordinals of the set's replicas.
     pub(crate) ordinals: Range<u64>,
+    /// Whether the set deletes the claims of the replicas that it loses.
+    pub(crate) deletes_when_scaled: bool,
+    /// Whether its claims are deleted with it.
+    pub(crate) deletes_with_set: bool,
 }
 
 impl ClaimTemplates {
@@ -81,6 +97,11 @@ impl ClaimTemplates {
     pub(crate) fn ordinal(&self, set: &Name, claim: &Name) -> Option<u64> {
         let (template, ordinal) = split_claim_name(set, claim)?;
         self.names.iter().any(|name| name == template).then_some(ordinal)
+    }
+
+    /// Returns whether one of the set's replicas uses a claim.
+    pub(crate) fn is_in_use(&self, set: &Name, claim: &Name) -> bool {
+        self.ordinal(set, claim).is_some_and(|ordinal| self.ordinals.contains(&ordinal))
     }
 }
 
@@ -104,16 +125,8 @@ impl Object {
     }
 
     fn read(name: &Name, revision: i64, plain: &[u8]) -> Result<Self> {
-        let read_details: Option<fn(&Value) -> Details> = match name.resource.as_str() {
-            "jobs" => Some(job),
-            "services" => Some(service),
-            "statefulsets" => Some(stateful_set),
-            CLAIMS => Some(claim),
-            CRDS => Some(crd),
-            VOLUMES => Some(volume),
-            _ => None,
-        };
-        let document = if read_details.is_some() { document::parse(plain)? } else { document::parse_metadata(plain)? };
+        let needs_body = details_reader(name).is_some() || is_bootstrap_token(name);
+        let document = if needs_body { document::parse(plain)? } else { document::parse_metadata(plain)? };
 
         let metadata = &document["metadata"];
         let uid = text(&metadata["uid"]);
@@ -128,15 +141,57 @@ impl Object {
             uid,
             created: text(&metadata["creationTimestamp"]).parse().ok(),
             owners: owners.iter().map(|owner| text(&owner["uid"])).collect(),
+            owner: owners.first().map(|owner| Owner { kind: text(&owner["kind"]), name: text(&owner["name"]) }),
             is_controlled: owners.iter().any(|owner| owner["controller"] == true),
             labels: entries(&metadata["labels"]).collect(),
             annotations: annotations.collect(),
             finalizers: items(&metadata["finalizers"]).iter().map(text).collect(),
             is_terminating: !metadata["deletionTimestamp"].is_null(),
-            details: read_details.map_or(Details::None, |read| read(&document)),
+            expires: expiry(name, &document),
+            details: Details::of(name, &document),
             problem: None,
         })
     }
+
+    /// Returns whether this is a `StatefulSet`'s claim that a scale-down has handed to its Pod, to be deleted with it.
+    /// The name of an ephemeral claim starts with that of its Pod instead.
+    pub(crate) fn is_claim_of_replica(&self, name: &Name) -> bool {
+        let is_replica = |owner: &Owner| owner.kind == "Pod" && name.name.ends_with(&format!("-{}", owner.name));
+        name.resource == CLAIMS && self.owner.as_ref().is_some_and(is_replica)
+    }
+}
+
+impl Details {
+    pub(crate) fn of(name: &Name, document: &Value) -> Self {
+        details_reader(name).map_or(Self::None, |read| read(document))
+    }
+}
+
+fn details_reader(name: &Name) -> Option<fn(&Value) -> Details> {
+    match name.resource.as_str() {
+        "jobs" => Some(job),
+        "services" => Some(service),
+        "statefulsets" => Some(stateful_set),
+        CLAIMS => Some(claim),
+        CRDS => Some(crd),
+        VOLUMES => Some(volume),
+        _ => None,
+    }
+}
+
+fn is_bootstrap_token(name: &Name) -> bool {
+    name.resource == "secrets" && name.name.starts_with("bootstrap-token-")
+}
+
+fn expiry(name: &Name, document: &Value) -> Option<Timestamp> {
+    if is_bootstrap_token(name) {
+        let expiration = Base64::decode_vec(document["data"]["expiration"].as_str()?).ok()?;
+        return String::from_utf8_lossy(&expiration).parse().ok();
+    }
+
+    let lifetime = document["spec"]["ttlSecondsAfterFinished"].as_i64().filter(|_| name.resource == "jobs")?;
+    let finished: Timestamp = final_condition(document)?["lastTransitionTime"].as_str()?.parse().ok()?;
+    finished.checked_add(SignedDuration::from_secs(lifetime)).ok()
 }
 
 /// Returns whether a volume has the phase in which a provisioner acts on its reclaim policy.
@@ -145,11 +200,14 @@ pub(crate) fn is_released(plain: &[u8]) -> bool {
 }
 
 fn job(document: &Value) -> Details {
-    let has_finished = items(&document["status"]["conditions"]).iter().any(|condition| {
+    if final_condition(document).is_some() { Details::None } else { Details::UnfinishedJob }
+}
+
+fn final_condition(job: &Value) -> Option<&Value> {
+    items(&job["status"]["conditions"]).iter().find(|condition| {
         let is_final = matches!(condition["type"].as_str(), Some("Complete" | "Failed"));
         is_final && condition["status"] == "True"
-    });
-    if has_finished { Details::None } else { Details::UnfinishedJob }
+    })
 }
 
 fn service(document: &Value) -> Details {
@@ -170,7 +228,13 @@ fn stateful_set(document: &Value) -> Details {
     let start = spec["ordinals"]["start"].as_u64().unwrap_or_default();
     let replicas = spec["replicas"].as_u64().unwrap_or_default();
 
-    Details::StatefulSet(ClaimTemplates { names: names.collect(), ordinals: start..start.saturating_add(replicas) })
+    let policy = &spec["persistentVolumeClaimRetentionPolicy"];
+    Details::StatefulSet(ClaimTemplates {
+        names: names.collect(),
+        ordinals: start..start.saturating_add(replicas),
+        deletes_when_scaled: policy["whenScaled"] == "Delete",
+        deletes_with_set: policy["whenDeleted"] == "Delete",
+    })
 }
 
 fn claim(document: &Value) -> Details {

@@ -8,7 +8,6 @@ pub(crate) const MAGIC: &[u8] = b"k8s\0";
 /// Field numbers of `ObjectMeta`, which is field 1 of every object.
 pub(crate) mod meta {
     pub(crate) const UID: u32 = 5;
-    pub(crate) const RESOURCE_VERSION: u32 = 6;
     pub(crate) const DELETION_TIMESTAMP: u32 = 9;
     pub(crate) const DELETION_GRACE_PERIOD: u32 = 10;
     pub(crate) const LABELS: u32 = 11;

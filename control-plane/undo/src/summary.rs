@@ -1,11 +1,13 @@
-//! Groups changes into bursts, each of which may be one mistake.
+//! Groups what people did into bursts, each of which may be one mistake.
 
-use super::backups::Moment;
-use super::timeline::Timeline;
-use super::timeline::causes::{self, Cause};
-use super::timeline::graph::Graph;
-use super::{Backups, Commands, Filter, Keyring, Name, Window};
-use crate::Point;
+use crate::backups::Moment;
+use crate::catalog::{self, Epoch};
+use crate::change::edits::Author;
+use crate::change::{self, Action, Cause, Change};
+use crate::code::is_not_covered;
+use crate::timeline::Timeline;
+use crate::timeline::graph::Graph;
+use crate::{Backups, Commands, Filter, Keyring, Name, Point, Window, objects};
 use anyhow::Result;
 use e2d_terminal::output::note;
 use jiff::{SignedDuration, Timestamp};
@@ -15,183 +17,378 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The longest pause between the requests of one burst.
 const MAX_PAUSE: SignedDuration = SignedDuration::from_secs(5);
 const DEFAULT_PERIOD: &str = "1h";
+const MAX_SHOWN: usize = 3;
 
-/// The fields are those of `--output json`.
+pub struct Query<'a> {
+    pub filter: &'a Filter,
+    pub since: Option<Point>,
+    pub only_deletions: bool,
+    pub commands: &'a Commands,
+}
+
+/// The changes of one kind in a burst. The fields are those of `--output json`.
 #[derive(Debug, Serialize)]
-pub struct Burst {
-    pub(crate) time: Timestamp,
-    /// `deleted` or `changed`.
-    pub event: &'static str,
-    pub(crate) first_revision: i64,
-    pub(crate) last_revision: i64,
-    pub(crate) namespaces: BTreeSet<String>,
+pub struct Item {
+    time: Timestamp,
+    /// `deleted`, `changed` or `created`.
+    event: &'static str,
+    first_revision: i64,
+    last_revision: i64,
+    namespaces: BTreeSet<String>,
     /// In the order of their changes.
-    pub(crate) objects: Vec<Name>,
-    /// The command that previews its undo.
-    pub(crate) command: String,
+    objects: Vec<Name>,
+    /// The command that previews the undo of the whole burst.
+    command: String,
 }
 
-impl Burst {
-    pub fn describe(&self) -> String {
-        let Burst { time, event, command, .. } = self;
-        let count = crate::objects(self.objects.len());
-        let place = if self.namespaces.is_empty() {
-            "cluster-wide".into()
-        } else {
-            format!("in {}", first_few(self.namespaces.iter()))
+/// Returns the bursts, oldest first.
+pub async fn read(backups: &Backups, keyring: &Keyring, query: &Query<'_>) -> Result<Vec<Item>> {
+    let since = query.since.clone().unwrap_or(Point::Time(DEFAULT_PERIOD.into()));
+
+    let error = match backups.start(Some(since.clone())).await {
+        Ok(start) => {
+            if query.since.is_none() {
+                note("showing the last hour; pass --since for more");
+            }
+            return read_epoch(backups, keyring, query, start).await;
+        }
+        Err(error) if is_not_covered(&error) => error,
+        Err(error) => return Err(error),
+    };
+
+    let Point::Time(since) = since else { return Err(error) };
+    let Some(time) = catalog::past_time(&since) else { return Err(error) };
+    let earlier = earlier_epochs(backups, time).await?;
+    if earlier.is_empty() && query.since.is_some() {
+        return Err(error);
+    }
+
+    let mut items = Vec::new();
+    for epoch in earlier.iter().rev() {
+        items.extend(read_earlier_epoch(&epoch.backups, keyring, query, time).await);
+    }
+    items.extend(read_epoch(backups, keyring, query, backups.start(None).await?).await?);
+    Ok(items)
+}
+
+/// Returns the earlier epochs that may have changes since a time, newest first.
+async fn earlier_epochs(backups: &Backups, time: Timestamp) -> Result<Vec<Epoch>> {
+    let epochs = catalog::epochs(backups).await?;
+
+    let count = epochs.iter().take_while(|epoch| !epoch.began_by(time)).count();
+    Ok(epochs.into_iter().skip(1).take(count).collect())
+}
+
+/// An epoch that cannot be read, such as one under a retired key, must not hide the later ones.
+async fn read_earlier_epoch(backups: &Backups, keyring: &Keyring, query: &Query<'_>, since: Timestamp) -> Vec<Item> {
+    let epoch = backups.epoch.as_deref().unwrap_or_default();
+    let read = async {
+        let start = match backups.start(Some(Point::Time(since.to_string()))).await {
+            Err(error) if is_not_covered(&error) => backups.start(None).await?,
+            other => other?,
         };
-        format!("{time:.0}  {count} {event} {place}\n  {}\n  undo: `{command}`\n", first_few(self.objects.iter()))
-    }
+        read_epoch(backups, keyring, query, start).await
+    };
+
+    let mut items = read.await.unwrap_or_else(|error| {
+        note(&format!("left out epoch {epoch}: {error}"));
+        Vec::new()
+    });
+    note(&format!("the backups have a gap after epoch {epoch}, and the changes in it are missing here"));
+
+    items.retain(|item| item.time >= since);
+    items
 }
 
-fn first_few(mut items: impl ExactSizeIterator<Item: ToString>) -> String {
-    let shown: Vec<String> = items.by_ref().take(3).map(|item| item.to_string()).collect();
-    match items.len() {
-        0 => shown.join(", "),
-        rest => format!("{} and {rest} more", shown.join(", ")),
-    }
-}
+async fn read_epoch(backups: &Backups, keyring: &Keyring, query: &Query<'_>, mut start: i64) -> Result<Vec<Item>> {
+    let commands = query.commands.in_epoch(backups.epoch.clone());
+    let query = Query { since: None, commands: &commands, ..*query };
 
-pub async fn read(
-    backups: &Backups,
-    keyring: &Keyring,
-    filter: &Filter,
-    since: Option<Point>,
-    commands: &Commands,
-) -> Result<Vec<Burst>> {
-    let mut start = if since.is_some() { backups.start(since).await? } else { default_start(backups).await? };
     loop {
         let mut timeline = Timeline::new(keyring, start)?;
         timeline.read_state(backups, &|_| true).await?;
-        timeline.read_changes(backups, None).await?;
+        timeline.read_changes(backups, None, &|_| true).await?;
 
         let Some(rollback) = timeline.rollback else {
-            note(&format!("searched the changes from revision {start} to {}", timeline.window.until));
-            return bursts(&timeline, filter, commands);
+            let place = backups.epoch.as_ref().map(|epoch| format!(" of epoch {epoch}")).unwrap_or_default();
+            note(&format!("searched the changes from revision {start} to {}{place}", timeline.window.until));
+            return bursts(&timeline, &query);
         };
         note(&format!("the cluster was restored at revision {rollback}, so earlier changes are left out"));
         start = rollback + 1;
     }
 }
 
-async fn default_start(backups: &Backups) -> Result<i64> {
-    let start = match backups.start(Some(Point::Time(DEFAULT_PERIOD.into()))).await {
-        Err(error) if crate::code::is_not_covered(&error) => return backups.start(None).await,
-        other => other?,
-    };
-    note("showing the last hour; pass --since for more");
-    Ok(start)
-}
+/// The changes that each request caused.
+type Requests<'a> = BTreeMap<Moment, Vec<Change<'a>>>;
 
-/// The changes that each request caused, with their revisions.
-type Requests<'a> = BTreeMap<Moment, Vec<(&'a Name, i64)>>;
+fn bursts(timeline: &Timeline<'_>, query: &Query<'_>) -> Result<Vec<Item>> {
+    let mut requests = Requests::new();
+    let mut doubtful_writes = Requests::new();
+    let mut doubtful_deletions = 0;
+    let mut by_programs = Vec::new();
 
-fn bursts(timeline: &Timeline<'_>, filter: &Filter, commands: &Commands) -> Result<Vec<Burst>> {
-    let mut deletions = Requests::new();
-    let mut doubtful = 0;
-    for (name, moment, cause) in causes::of_deletions(&Graph::new(timeline))? {
-        match cause {
-            _ if !filter.matches_name(name) => {}
-            Cause::Request(root) => deletions.entry(root).or_default().push((name, moment.revision)),
-            Cause::Doubtful(_) => doubtful += 1,
-            Cause::Routine => {}
+    change::for_each(&Graph::new(timeline), &mut |change| {
+        let is_deletion = matches!(change.action, Action::Deleted);
+        match change.cause {
+            _ if !query.filter.matches_name(change.name) || (query.only_deletions && !is_deletion) => {}
+            Cause::Request(root) => requests.entry(root).or_default().push(change),
+            Cause::Doubtful(_) if is_deletion => doubtful_deletions += 1,
+            Cause::Doubtful(_) => doubtful_writes.entry(change.moment).or_default().push(change),
+            Cause::Program => by_programs.push(change),
+            Cause::Routine | Cause::System => {}
         }
-    }
-    if doubtful > 0 {
-        let command = commands.control_plane("history", &filter.arguments(), &["--deleted"]);
-        note(&format!("left out {} that controllers may have deleted; see {command}", super::objects(doubtful)));
+    })?;
+    report_left_out(query, doubtful_deletions, &by_programs.iter().map(|change| change.name).collect());
+
+    by_programs.sort_by_key(|change| change.moment);
+    let grouping = Grouping { timeline, query, by_programs };
+    let mut items = grouping.group(&requests)?;
+    items.extend(grouping.group(&doubtful_writes)?);
+    items.sort_by_key(|item| item.first_revision);
+    Ok(items)
+}
+
+fn report_left_out(query: &Query<'_>, doubtful_deletions: usize, rewritten: &BTreeSet<&Name>) {
+    if doubtful_deletions > 0 {
+        let command = query.commands.control_plane("history", &query.filter.arguments(), &["--deleted"]);
+        note(&format!("left out {} that controllers may have deleted; see {command}", objects(doubtful_deletions)));
     }
 
-    for name in timeline.rewritten().filter(|name| filter.matches_name(name)) {
-        let command = commands.control_plane("history", &name.arguments(), &["--diff"]);
-        note(&format!("left out {name}, which a program keeps rewriting; see {command}"));
+    if let Some(first) = rewritten.first() {
+        let command = query.commands.control_plane("history", &first.arguments(), &["--diff"]);
+        note(&format!("left out what programs keep rewriting in {}; see {command}", first_few(rewritten.iter())));
     }
+}
 
-    let mut edits = Requests::new();
-    for (name, moments) in timeline.edits().filter(|(name, _)| filter.matches_name(name)) {
-        for moment in moments {
-            edits.entry(*moment).or_default().push((name, moment.revision));
+struct Grouping<'a> {
+    timeline: &'a Timeline<'a>,
+    query: &'a Query<'a>,
+    /// The edits that the summary leaves out, in order.
+    by_programs: Vec<Change<'a>>,
+}
+
+impl Grouping<'_> {
+    fn group(&self, requests: &Requests<'_>) -> Result<Vec<Item>> {
+        let moments: Vec<&Moment> = requests.keys().collect();
+        let mut items = Vec::new();
+
+        for moments in moments.chunk_by(|one, next| next.time.duration_since(one.time) <= MAX_PAUSE) {
+            let changes: Vec<&Change<'_>> = moments.iter().flat_map(|moment| &requests[*moment]).collect();
+            let until = moments.iter().map(|moment| last_needed_revision(**moment, &requests[*moment])).max();
+            let window = Window { after: moments[0].revision - 1, until: until.unwrap_or_default() };
+            let command = command(&changes, window, &self.programs_in(window, &changes)?, self.query);
+
+            for wanted in ["deleted", "changed", "created"] {
+                let mut seen = BTreeSet::new();
+                let names = changes.iter().filter(|change| event(change) == wanted).map(|change| change.name);
+                let objects: Vec<Name> = names.filter(|name| seen.insert(*name)).cloned().collect();
+                if objects.is_empty() {
+                    continue;
+                }
+
+                items.push(Item {
+                    time: moments[0].time,
+                    event: wanted,
+                    first_revision: window.after + 1,
+                    last_revision: window.until,
+                    namespaces: objects.iter().filter_map(Name::scope).cloned().collect(),
+                    objects,
+                    command: command.clone(),
+                });
+            }
         }
+        Ok(items)
     }
 
-    let mut all = group(&deletions, "deleted");
-    all.extend(group(&edits, "changed"));
-    for burst in &mut all {
-        burst.command = command(burst, filter, commands).trim_matches('`').into();
+    /// Returns the managers of the programs that wrote during a burst. Its short window does not show what they are.
+    fn programs_in(&self, window: Window, burst: &[&Change<'_>]) -> Result<BTreeSet<String>> {
+        let first = self.by_programs.partition_point(|change| change.moment.revision <= window.after);
+        let during = self.by_programs[first..].iter().take_while(|change| change.moment.revision <= window.until);
+
+        let programs = self.managers(during)?;
+        if programs.is_empty() {
+            return Ok(programs);
+        }
+        Ok(&programs - &self.managers(burst.iter().copied())?)
     }
-    all.sort_by_key(|burst| burst.first_revision);
-    Ok(all)
+
+    fn managers<'c>(&self, changes: impl Iterator<Item = &'c Change<'c>>) -> Result<BTreeSet<String>> {
+        let mut managers = BTreeSet::new();
+        for change in changes {
+            if let Action::Edited(edit) = change.action
+                && let Some(Author::Manager(manager)) = self.timeline.author(change.name, edit)?
+            {
+                managers.insert(manager);
+            }
+        }
+        Ok(managers)
+    }
 }
 
-fn group(requests: &Requests<'_>, event: &'static str) -> Vec<Burst> {
-    let moments: Vec<&Moment> = requests.keys().collect();
-    let mut bursts = Vec::new();
-
-    for moments in moments.chunk_by(|one, next| next.time.duration_since(one.time) <= MAX_PAUSE) {
-        let mut seen = BTreeSet::new();
-        let changes = moments.iter().flat_map(|moment| &requests[*moment]);
-        let objects: Vec<Name> = changes.map(|(name, _)| *name).filter(|name| seen.insert(*name)).cloned().collect();
-
-        // An undo follows a cascade by itself, so the window ends early, and stays clear of later requests. It must
-        // only reach the objects of a request whose own object is filtered out.
-        let end_of = |moment: &&Moment| match &requests[*moment][..] {
-            [(_, first), ..] if *first == moment.revision => Some(*first),
-            cascade => cascade.last().map(|(_, revision)| *revision),
-        };
-        bursts.push(Burst {
-            time: moments[0].time,
-            event,
-            first_revision: moments[0].revision,
-            last_revision: moments.iter().filter_map(end_of).max().unwrap_or_default(),
-            namespaces: objects.iter().filter_map(Name::scope).cloned().collect(),
-            objects,
-            command: String::new(),
-        });
+/// An undo follows a cascade by itself, so its window ends early, and stays clear of later requests. It must only
+/// reach the objects of a request whose own object is filtered out.
+fn last_needed_revision(request: Moment, changes: &[Change<'_>]) -> i64 {
+    let mut revisions = changes.iter().map(|change| change.moment.revision);
+    if revisions.clone().any(|revision| revision == request.revision) {
+        return request.revision;
     }
-    bursts
+    revisions.next_back().unwrap_or(request.revision)
 }
 
-fn command(burst: &Burst, filter: &Filter, commands: &Commands) -> String {
-    let is_in_one_namespace = burst.namespaces.len() == 1 && burst.objects.iter().all(|name| name.scope().is_some());
-    let mut filter = filter.clone();
-    if is_in_one_namespace {
-        filter.namespace = burst.namespaces.first().cloned();
+fn event(change: &Change<'_>) -> &'static str {
+    match change.action {
+        Action::Created => "created",
+        Action::Edited(_) => "changed",
+        Action::Deleted => "deleted",
+    }
+}
+
+fn command(changes: &[&Change<'_>], window: Window, programs: &BTreeSet<String>, query: &Query<'_>) -> String {
+    let names: BTreeSet<&Name> = changes.iter().map(|change| change.name).collect();
+    let scopes: BTreeSet<Option<&String>> = names.iter().map(|name| name.scope()).collect();
+
+    let mut filter = query.filter.clone();
+    if let [Some(namespace)] = Vec::from_iter(scopes)[..] {
+        filter.namespace = Some(namespace.clone());
+    }
+    let needs_kinds = changes.iter().any(|change| matches!(change.cause, Cause::Doubtful(_)));
+    if needs_kinds && filter.patterns.is_empty() {
+        let resources: BTreeSet<&str> = names.iter().map(|name| name.resource.as_str()).collect();
+        filter.patterns = resources.into_iter().filter_map(|resource| resource.parse().ok()).collect();
     }
 
-    let mut arguments = match &burst.objects[..] {
+    let mut arguments = match Vec::from_iter(names)[..] {
         [only] => only.arguments(),
         _ => filter.arguments(),
     };
-    arguments.extend(Window { after: burst.first_revision - 1, until: burst.last_revision }.arguments());
-    commands.control_plane("undo", &arguments, if burst.event == "changed" { &["--revert"] } else { &[] })
+    arguments.extend(window.arguments());
+
+    let has = |wanted| changes.iter().any(|change| event(change) == wanted);
+    if has("changed") {
+        arguments.push("--revert".into());
+        arguments.extend(programs.iter().flat_map(|manager| ["--ignore-manager".into(), manager.clone()]));
+    }
+    if has("created") {
+        arguments.push("--delete-created".into());
+    }
+    query.commands.control_plane("undo", &arguments, &[]).trim_matches('`').into()
+}
+
+/// Formats each burst as a paragraph.
+pub fn describe(items: &[Item]) -> String {
+    let paragraphs = items.chunk_by(|one, next| one.command == next.command).map(|burst| {
+        let lines: String = burst.iter().map(Item::describe).collect();
+        format!("{lines}  undo: `{}`\n", burst[0].command)
+    });
+    paragraphs.collect::<Vec<_>>().join("\n")
+}
+
+impl Item {
+    fn describe(&self) -> String {
+        let place = if self.namespaces.is_empty() {
+            "cluster-wide".into()
+        } else {
+            format!("in {}", first_few(self.namespaces.iter()))
+        };
+
+        // A Namespace or a CRD explains the rest.
+        let mut names: Vec<&Name> = self.objects.iter().collect();
+        names.sort_by_key(|name| !name.is_container());
+
+        let Self { time, event, .. } = self;
+        format!("{time:.0}  {} {event} {place}\n  {}\n", objects(names.len()), first_few(names.iter()))
+    }
+}
+
+fn first_few(mut items: impl ExactSizeIterator<Item: ToString>) -> String {
+    let shown: Vec<String> = items.by_ref().take(MAX_SHOWN).map(|item| item.to_string()).collect();
+    match items.len() {
+        0 => shown.join(", "),
+        rest => format!("{} and {rest} more", shown.join(", ")),
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::timeline::fixture::owned_by;
+    use crate::timeline::fixture::{by, owned_by};
     use serde_json::json;
+
+    fn summarize(before: impl Fn(&mut Timeline<'_>), changes: impl Fn(&mut Timeline<'_>)) -> Vec<Item> {
+        let keyring = Keyring::default();
+        let timeline = Timeline::with_changes(&keyring, before, changes);
+
+        let (filter, commands) = (Filter::default(), Commands::default());
+        bursts(&timeline, &Query { filter: &filter, since: None, only_deletions: false, commands: &commands }).unwrap()
+    }
+
+    fn commands(items: &[Item]) -> Vec<(usize, &str, &str)> {
+        items.iter().map(|item| (item.objects.len(), item.event, item.command.as_str())).collect()
+    }
 
     #[test]
     fn a_slow_cascade_is_one_burst_and_churn_is_none() {
-        let keyring = Keyring::default();
-        let mut timeline = Timeline::new(&keyring, 1).unwrap();
-        timeline.write("deployments/shop/web", json!({}));
-        timeline.write("replicasets/shop/web", owned_by("deployments/shop/web"));
-        timeline.write("secrets/shop/login", json!({}));
-        timeline.remove("deployments/shop/web");
-        for turn in 0..20 {
-            timeline.write("configmaps/shop/state", json!({"data": {"turn": turn.to_string()}}));
-        }
-        timeline.remove("replicasets/shop/web");
-        timeline.write("secrets/shop/login", json!({"data": {"password": "bmV3"}}));
+        let before = |timeline: &mut Timeline<'_>| {
+            timeline.write("deployments/shop/web", json!({}));
+            timeline.write("replicasets/shop/web", owned_by("deployments/shop/web"));
+            timeline.write("secrets/shop/login", json!({}));
+            timeline.write("configmaps/shop/state", json!({}));
+        };
 
-        let found = bursts(&timeline, &Filter::default(), &Commands::default()).unwrap();
-        let found: Vec<_> = found.iter().map(|burst| (burst.objects.len(), burst.command.as_str())).collect();
+        let items = summarize(before, |timeline| {
+            timeline.remove("deployments/shop/web");
+            for turn in 0..20 {
+                timeline.write("configmaps/shop/state", json!({"data": {"turn": turn.to_string()}}));
+            }
+            timeline.remove("replicasets/shop/web");
+            timeline.write("secrets/shop/login", json!({"data": {"password": "bmV3"}}));
+        });
+
         let expected = [
-            (2, "control-plane undo -n shop --revisions 5..5"),
-            (1, "control-plane undo secrets/login -n shop --revisions 27..27 --revert"),
+            (2, "deleted", "control-plane undo -n shop --revisions 6..6"),
+            (1, "changed", "control-plane undo secrets/login -n shop --revisions 28..28 --revert"),
         ];
-        assert_eq!(found, expected);
+        assert_eq!(commands(&items), expected);
+    }
+
+    #[test]
+    fn a_mixed_burst_has_one_command_and_leads_with_its_namespace() {
+        let before = |timeline: &mut Timeline<'_>| {
+            for key in ["namespaces/old", "secrets/shop/login", "configmaps/shop/settings"] {
+                timeline.write(key, json!({}));
+            }
+        };
+
+        let items = summarize(before, |timeline| {
+            timeline.write("networkpolicies/shop/deny-all", json!({}));
+            timeline.write("configmaps/shop/settings", json!({"data": {"mode": "staging"}}));
+            timeline.remove("secrets/shop/login");
+            timeline.remove("namespaces/old");
+        });
+
+        let expected = "\
+1970-01-01T00:00:05Z  2 objects deleted in old, shop
+  namespaces/old, secrets/login -n shop
+1970-01-01T00:00:05Z  1 object changed in shop
+  configmaps/settings -n shop
+1970-01-01T00:00:05Z  1 object created in shop
+  networkpolicies/deny-all -n shop
+  undo: `control-plane undo --revisions 5..8 --revert --delete-created`
+";
+        assert_eq!(describe(&items), expected);
+    }
+
+    #[test]
+    fn edits_of_nodes_are_shown_with_their_kind() {
+        let nodes = ["minions/a", "minions/b"];
+        let labelled = json!({"metadata": {"labels": {"pool": "gpu"}}});
+
+        let items = summarize(
+            |timeline| nodes.into_iter().for_each(|key| timeline.write(key, by("kubelet", labelled.clone()))),
+            |timeline| nodes.into_iter().for_each(|key| timeline.write(key, json!({}))),
+        );
+
+        assert_eq!(commands(&items), [(2, "changed", "control-plane undo nodes --revisions 4..5 --revert")]);
     }
 }

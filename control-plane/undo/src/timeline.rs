@@ -1,23 +1,29 @@
 //! Indexes the objects at one revision and their changes in the window after it.
 //!
 //! Memory holds only what links objects to each other, and only the versions that an undo can ask for: an object's
-//! first and last, and the one at the start of each deletion.
+//! first and last, the one at the start of each deletion, and those on both sides of each edit.
 
-pub(crate) mod causes;
 #[cfg(test)]
 pub(crate) mod fixture;
 pub(crate) mod graph;
 
-use super::backups::{Backups, Event, LogQuery, Moment};
-use super::name::{Name, PREFIX};
-use super::object::{Header, Object};
-use super::spool::{Span, Spool};
-use super::{Keyring, Window, document};
-use crate::Point;
+use crate::backups::{Backups, Event, LogQuery, Moment};
+use crate::change::edits::{self, Author};
+use crate::document::{self, quick};
+use crate::name::{CLAIMS, Name, PREFIX, VOLUMES};
+use crate::object::{Header, Object};
+use crate::spool::{Span, Spool};
+use crate::{Keyring, Point, Window, change};
 use anyhow::Result;
+use jiff::{SignedDuration, Timestamp};
 use serde_json::Value;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
+
+/// The namespace of the Leases that kubelets renew every ten seconds.
+const NODE_LEASES: &str = "kube-node-lease";
+/// The duration of those Leases.
+const MAX_SILENCE: SignedDuration = SignedDuration::from_secs(40);
 
 /// A hash of a UID. That of an unreadable object is the hash of the empty string.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -45,7 +51,7 @@ pub(crate) struct Version {
     pub(crate) state: State,
     pub(crate) uid: Uid,
     /// Its owners, and the service account of a token Secret.
-    parents: Box<[Uid]>,
+    pub(crate) parents: Box<[Uid]>,
     pub(crate) span: Span,
 }
 
@@ -55,16 +61,34 @@ impl Version {
     }
 }
 
+/// A write to an intact object that may have changed its content.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Edit {
+    pub(crate) moment: Moment,
+    pub(crate) uid: Uid,
+    /// The revision of the version that it replaced.
+    pub(crate) previous_revision: i64,
+    pub(crate) before: Span,
+    pub(crate) after: Span,
+}
+
+pub(crate) type Selects<'a> = &'a dyn Fn(&Name) -> bool;
+
 pub(crate) struct Timeline<'a> {
     pub(crate) window: Window,
+    /// When each object first appeared, in order. One that was deleted and restored in the window is not new.
+    pub(crate) creations: Vec<(Name, Moment)>,
+    pub(crate) edits: BTreeMap<Name, Vec<Edit>>,
     /// When each deletion began, in order. For one that began before the window, when it ended.
     pub(crate) deletions: Vec<(Name, Moment)>,
-    /// The changes of content that did not come from Kubernetes' own controllers.
-    edits: BTreeMap<Name, Vec<Moment>>,
+    /// The revisions that deleted a Node whose kubelet had stopped reporting.
+    pub(crate) deletions_of_silent_nodes: BTreeSet<i64>,
     /// The revision of the last restore of the whole cluster that discarded changes. It invalidates the timeline.
     pub(crate) rollback: Option<i64>,
     pub(crate) spool: Spool,
     versions: BTreeMap<Name, Vec<Version>>,
+    /// When each Node's Lease was last renewed in the window.
+    heartbeats: BTreeMap<String, Timestamp>,
     /// The versions up to this revision may be needed to undo a deletion.
     pinned_until: i64,
     keyring: &'a Keyring,
@@ -74,24 +98,28 @@ impl<'a> Timeline<'a> {
     pub(crate) fn new(keyring: &'a Keyring, revision: i64) -> Result<Self> {
         Ok(Self {
             window: Window { after: revision, until: revision },
-            deletions: Vec::new(),
+            creations: Vec::new(),
             edits: BTreeMap::new(),
+            deletions: Vec::new(),
+            deletions_of_silent_nodes: BTreeSet::new(),
             rollback: None,
             spool: Spool::new()?,
             versions: BTreeMap::new(),
+            heartbeats: BTreeMap::new(),
             pinned_until: revision,
             keyring,
         })
     }
 
     /// Reads the selected objects at the start of the window.
-    pub(crate) async fn read_state(&mut self, backups: &Backups, selects: &dyn Fn(&Name) -> bool) -> Result<()> {
+    pub(crate) async fn read_state(&mut self, backups: &Backups, selects: Selects<'_>) -> Result<()> {
         let revision = self.window.after;
         let mut add = |moment: Moment, event: Event<'_>| {
             match event {
                 // Events expire with their etcd lease, and are never restored.
                 Event::Put { name, stored, .. } if name.resource != "events" && selects(&name) => {
-                    let version = self.version(&name, moment.revision, stored)?;
+                    let plain = self.keyring.decrypt(&name, stored).unwrap_or_default();
+                    let version = self.version(moment.revision, stored, &plain)?;
                     self.versions.insert(name, vec![version]);
                 }
                 Event::Delete(name) => drop(self.versions.remove(&name)),
@@ -103,10 +131,20 @@ impl<'a> Timeline<'a> {
     }
 
     /// Extends the window to a revision, or to the latest backup.
-    pub(crate) async fn read_changes(&mut self, backups: &Backups, until: Option<i64>) -> Result<()> {
+    pub(crate) async fn read_changes(
+        &mut self,
+        backups: &Backups,
+        until: Option<i64>,
+        selects: Selects<'_>,
+    ) -> Result<()> {
         let after = Some(Point::Revision(self.window.after));
+        let mut record = |moment, event: Event<'_>| match &event {
+            Event::Put { name, .. } | Event::Delete(name) if !selects(name) => Ok(()),
+            _ => self.record(moment, event),
+        };
+
         let query = LogQuery { after, until, with_values: true, ..LogQuery::default() };
-        let reached = backups.log(query, &mut |moment, event| self.record(moment, event)).await?;
+        let reached = backups.log(query, &mut record).await?;
 
         self.window.until = reached.min(until.unwrap_or(reached));
         Ok(())
@@ -118,7 +156,7 @@ impl<'a> Timeline<'a> {
             Event::Restore(restored) if restored >= self.window.until => return Ok(()),
             Event::Restore(_) => self.rollback = Some(moment.revision),
             Event::Put { name, .. } | Event::Delete(name) if name.resource == "events" => {}
-            Event::Put { name, is_new: false, .. } if name.resource == "leases" => {}
+            Event::Put { name, is_new: false, .. } if name.resource == "leases" => self.renew(name, moment),
             Event::Put { name, stored, .. } => self.put(name, moment, stored)?,
             Event::Delete(name) => self.delete(name, moment),
         }
@@ -127,18 +165,46 @@ impl<'a> Timeline<'a> {
         Ok(())
     }
 
-    fn put(&mut self, name: Name, moment: Moment, stored: &[u8]) -> Result<()> {
-        let version = self.version(&name, moment.revision, stored)?;
-
-        let previous = self.at(&name, moment.revision);
-        if let Some(previous) = previous.filter(|previous| previous.state == State::Live && previous.uid == version.uid)
-        {
-            if version.state == State::Terminating {
-                self.add_deletion(&name, moment);
-            } else if causes::is_edit(self, &name, previous, &version) {
-                self.edits.entry(name.clone()).or_default().push(moment);
-            }
+    fn renew(&mut self, lease: Name, moment: Moment) {
+        if lease.namespace.as_deref() == Some(NODE_LEASES) {
+            self.heartbeats.insert(lease.name, moment.time);
         }
+    }
+
+    fn put(&mut self, name: Name, moment: Moment, stored: &[u8]) -> Result<()> {
+        let plain = self.keyring.decrypt(&name, stored).unwrap_or_default();
+        let version = self.version(moment.revision, stored, &plain)?;
+
+        let previous = self.at(&name, moment.revision).filter(|previous| previous.state == State::Live).cloned();
+        match previous {
+            // An undo replaces an object with one write.
+            Some(previous) if previous.uid != version.uid => self.add_deletion(&name, moment),
+            Some(_) if version.state == State::Terminating => self.add_deletion(&name, moment),
+            Some(previous) if !quick::have_same_content(&self.plain(&name, previous.span)?, &plain) => {
+                let edit = Edit {
+                    moment,
+                    uid: version.uid,
+                    previous_revision: previous.revision,
+                    before: previous.span,
+                    after: version.span,
+                };
+                self.edits.entry(name.clone()).or_default().push(edit);
+            }
+            _ => {}
+        }
+
+        let is_new = version.state == State::Live && !self.live_versions(&name).any(|one| one.uid == version.uid);
+        if is_new {
+            self.creations.push((name.clone(), moment));
+        }
+
+        self.push_version(name, version);
+        Ok(())
+    }
+
+    fn push_version(&mut self, name: Name, version: Version) {
+        // The revert of a scale-down needs claims and volumes as they were before it.
+        let keeps_all = matches!(name.resource.as_str(), CLAIMS | VOLUMES);
 
         let versions = self.versions.entry(name).or_insert_with(|| Vec::with_capacity(1));
         let is_like_new = |other: &Version| other.uid == version.uid && other.state == version.state;
@@ -146,11 +212,11 @@ impl<'a> Timeline<'a> {
             && last.revision > self.pinned_until
             && is_like_new(earlier)
             && is_like_new(last)
+            && !keeps_all
         {
             versions.pop();
         }
         versions.push(version);
-        Ok(())
     }
 
     fn delete(&mut self, name: Name, moment: Moment) {
@@ -173,14 +239,26 @@ impl<'a> Timeline<'a> {
 
     fn add_deletion(&mut self, name: &Name, moment: Moment) {
         self.deletions.push((name.clone(), moment));
-        if !causes::is_transient(name) {
+        if !change::is_transient(name) {
             self.pinned_until = moment.revision;
+        }
+
+        let is_silent = |heartbeat| moment.time.duration_since(heartbeat) > MAX_SILENCE;
+        if name.resource == "nodes" && self.last_heartbeat(&name.name, moment).is_some_and(is_silent) {
+            self.deletions_of_silent_nodes.insert(moment.revision);
         }
     }
 
-    fn version(&mut self, name: &Name, revision: i64, stored: &[u8]) -> Result<Version> {
-        let plain = self.keyring.decrypt(name, stored).unwrap_or_default();
-        let header = Header::read(&plain).unwrap_or_default();
+    fn last_heartbeat(&self, node: &str, moment: Moment) -> Option<Timestamp> {
+        let lease = Name { namespace: Some(NODE_LEASES.into()), ..Name::global("leases", node) };
+        let stored = self.document(&lease, self.at(&lease, moment.revision)?.span).ok()?;
+
+        let before_window = stored["spec"]["renewTime"].as_str()?.parse().ok();
+        before_window.max(self.heartbeats.get(node).copied())
+    }
+
+    fn version(&mut self, revision: i64, stored: &[u8], plain: &[u8]) -> Result<Version> {
+        let header = Header::read(plain).unwrap_or_default();
 
         Ok(Version {
             revision,
@@ -214,26 +292,44 @@ impl<'a> Timeline<'a> {
         (version.state != State::Deleted).then_some(version)
     }
 
+    /// Like [`Self::at`], but not if the object was being deleted.
+    pub(crate) fn intact_at(&self, name: &Name, revision: i64) -> Option<&Version> {
+        self.at(name, revision).filter(|version| version.state == State::Live)
+    }
+
     /// Returns the versions in which the objects with a name were intact, oldest first.
     pub(crate) fn live_versions(&self, name: &Name) -> impl DoubleEndedIterator<Item = &Version> + use<'_> {
         self.versions.get(name).into_iter().flatten().filter(|version| version.state == State::Live)
     }
 
-    /// Returns the objects that were edited, and when. Those that a program keeps rewriting are left out.
-    pub(crate) fn edits(&self) -> impl Iterator<Item = (&Name, &Vec<Moment>)> {
-        self.edits.iter().filter(|(_, moments)| moments.len() <= causes::MAX_EDITS)
-    }
-
-    /// Returns the objects that [`Self::edits`] leaves out.
-    pub(crate) fn rewritten(&self) -> impl Iterator<Item = &Name> {
-        self.edits.iter().filter(|(_, moments)| moments.len() > causes::MAX_EDITS).map(|(name, _)| name)
-    }
-
     pub(crate) fn object(&self, name: &Name, version: &Version) -> Result<Object> {
-        Ok(Object::decode(name, version.revision, &self.spool.get(version.span)?, self.keyring))
+        self.decode(name, version.revision, version.span)
     }
 
-    pub(crate) fn document(&self, name: &Name, version: &Version) -> Result<Value> {
-        document::parse(&self.keyring.decrypt(name, &self.spool.get(version.span)?)?)
+    pub(crate) fn object_before(&self, name: &Name, edit: &Edit) -> Result<Object> {
+        self.decode(name, edit.previous_revision, edit.before)
+    }
+
+    pub(crate) fn object_after(&self, name: &Name, edit: &Edit) -> Result<Object> {
+        self.decode(name, edit.moment.revision, edit.after)
+    }
+
+    fn decode(&self, name: &Name, revision: i64, span: Span) -> Result<Object> {
+        Ok(Object::decode(name, revision, &self.spool.get(span)?, self.keyring))
+    }
+
+    pub(crate) fn document(&self, name: &Name, span: Span) -> Result<Value> {
+        document::parse(&self.plain(name, span)?)
+    }
+
+    /// Returns `None` if the edit did not change the content after all.
+    pub(crate) fn author(&self, name: &Name, edit: &Edit) -> Result<Option<Author>> {
+        Ok(edits::author(name, &self.plain(name, edit.before)?, &self.plain(name, edit.after)?))
+    }
+
+    /// Returns a decrypted value, which is empty if it cannot be decrypted.
+    fn plain(&self, name: &Name, span: Span) -> Result<Vec<u8>> {
+        let stored = self.spool.get(span)?;
+        Ok(self.keyring.decrypt(name, &stored).unwrap_or_default().into_owned())
     }
 }

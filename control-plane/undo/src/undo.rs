@@ -1,8 +1,14 @@
-//! Undoes deletions and edits while the cluster runs.
+//! Undoes deletions, edits and creations while the cluster runs.
 //!
-//! `point` chooses the revisions, `select` and `past` take the objects from the backups, `observe` reads what the cluster
-//! has today, and `plan` decides what is safe and in which order. `rescue`, `apply` and `revert` then write. `disks` acts
-//! first, because a deletion that is still under way can destroy data that no backup holds.
+//! | step | modules |
+//! |---|---|
+//! | save the disks that an unfinished deletion would destroy | `disks` |
+//! | choose the revisions | `point` |
+//! | read the changes, and select some | `past`, `select` (pure), `values` |
+//! | read what the cluster has today | `observe` |
+//! | decide what is safe, and in which order | `plan` (pure) |
+//! | write | `rescue`, `apply`, `revert`, `remove` |
+//! | check the result | `verify` |
 
 mod allocators;
 mod api;
@@ -21,6 +27,8 @@ mod pin;
 mod plan;
 mod point;
 mod recent;
+mod refusal;
+mod remove;
 mod replace;
 mod report;
 mod request;
@@ -28,7 +36,11 @@ mod rescue;
 mod revert;
 mod sealing;
 mod select;
+#[cfg(test)]
+mod simulation;
 mod storage;
+mod values;
+mod verify;
 mod webhooks;
 
 pub use arguments::{Arguments, PointArguments};
@@ -37,18 +49,18 @@ pub use request::Request;
 
 use crate::code::Code;
 use crate::host::Disks;
-use crate::{Name, Point};
+use crate::{Name, Point, Window};
 use anyhow::Result;
 use cluster::Cluster;
 use disks::Protection;
 use e2d_terminal::output::note;
-use past::Values;
+use past::Past;
 use pin::Pin;
-use plan::{Plan, Verdict, World, risks};
+use plan::{Plan, Step, Verdict, World, risks};
 use point::Lifetime;
 use request::{Options, Range, When};
 use select::LeftOut;
-use std::collections::BTreeMap;
+use values::Values;
 
 /// A request on a running cluster, whose disks have been protected as far as that is possible without the backups.
 pub struct Session<'a> {
@@ -82,7 +94,11 @@ pub struct Undo<'a> {
     target: Option<(Name, Lifetime)>,
     left_out: LeftOut,
     range: Range,
+    /// What the backups cannot tell about the past objects.
+    caveat: Option<String>,
     pin: Pin,
+    /// The revisions during which the undo wrote.
+    written: Window,
     request: Request,
     cluster: Cluster,
     disks: &'a dyn Disks,
@@ -97,13 +113,15 @@ impl<'a> Undo<'a> {
     pub async fn prepare(session: Session<'a>) -> Result<Self> {
         let Session { cluster, disks, request, mut protection } = session;
 
-        let mut point = Box::pin(point::choose(&cluster, &request)).await?;
-        let range = point.range;
-        let (mut world, values, mut left_out) = Box::pin(past::read(&cluster, &request, range)).await?;
+        let mut choice = Box::pin(point::choose(&cluster, &request)).await?;
+        let request = request.in_epoch(&choice.backups);
+        let range = choice.range;
+
+        let Past { mut world, values, mut left_out } = Box::pin(read_past(&cluster, &request, range)).await?;
         world.live = observe::live(&cluster, &world).await?;
         Box::pin(protection.protect(&cluster, &request, risks::of_selection(&world))).await?;
 
-        let target = Box::pin(point.describe(&cluster, &request, &mut world, &mut left_out)).await;
+        let target = Box::pin(choice.describe(&cluster, &request, &mut world, &mut left_out)).await;
         // Unblocking a deletion would destroy the disks at risk.
         if protection.are_safe() {
             Box::pin(blockers::wait_or_report(&cluster, &request, &world)).await?;
@@ -115,31 +133,22 @@ impl<'a> Undo<'a> {
 
         let plan = plan::plan(&world);
         let pin = Pin::new(observed_at, &world, &plan);
-        Ok(Self { target, left_out, range, pin, request, cluster, disks, protection, values, world, plan })
-    }
-
-    /// Returns the revision that the objects come from, or after which the window starts.
-    fn revision(&self) -> i64 {
-        self.range.start()
-    }
-
-    /// Describes where the objects come from.
-    fn origin(&self) -> String {
-        self.range.to_string()
-    }
-
-    /// Returns the plan for each object.
-    fn verdicts(&self) -> &BTreeMap<Name, Verdict> {
-        &self.plan.verdicts
-    }
-
-    /// Lists the fields in which an edited object differs from its past state.
-    fn edited_fields(&self, name: &Name) -> Option<&str> {
-        self.world.edited_fields.get(name).map(String::as_str)
-    }
-
-    fn warnings(&self) -> Vec<String> {
-        plan::warnings(&self.world, &self.plan.verdicts)
+        let (caveat, written) = (choice.caveat, Window::default());
+        Ok(Self {
+            target,
+            left_out,
+            range,
+            caveat,
+            pin,
+            written,
+            request,
+            cluster,
+            disks,
+            protection,
+            values,
+            world,
+            plan,
+        })
     }
 
     /// Returns the command that applies exactly this plan.
@@ -147,93 +156,65 @@ impl<'a> Undo<'a> {
         self.request.preview(self.range, &["--plan-id", &self.pin.to_string(), "--yes"])
     }
 
-    /// Returns the command that also reverts the edited objects, if there are any.
-    fn revert_command(&self) -> Option<String> {
-        let has_edits = self.verdicts().values().any(|verdict| *verdict == Verdict::Changed);
-        has_edits.then(|| self.request.preview(self.range, &["--revert"]))
+    /// Returns the command that undoes what this one has written.
+    fn take_back_command(&self) -> Option<String> {
+        let take_back = if self.request.take_back.is_some() { None } else { Some(self.written) };
+        let request = Request { take_back, ..self.request.clone() };
+        (!self.written.is_empty()).then(|| request.preview(self.range, &[]))
     }
 
-    /// Fails if the plan is not the previewed one, or if an object is refused and the operator has not accepted that.
-    async fn check(&self) -> Result<()> {
-        self.check_refusals()?;
-
-        let Some(pin) = &self.request.pin else { return Ok(()) };
-        let Some(change) = Box::pin(pin.difference(&self.cluster, &self.world, &self.plan)).await? else {
-            return Ok(());
-        };
-        let hint = format!("preview it again: {}", self.request.preview(self.range, &[]));
-        Err(refused(format!("the plan has changed since its preview: {change}"), &hint))
-    }
-
-    fn check_refusals(&self) -> Result<()> {
-        let is_refused = |name: &&Name| matches!(self.verdicts()[*name], Verdict::Refuse(_));
-        let rerun = |flags: &[&str]| self.request.rerun(self.range, flags);
-
-        let is_terminating = |name: &&Name| self.world.live.get(*name).is_some_and(|object| object.is_terminating);
-        if let Some(target) = self.world.targets.iter().filter(is_refused).find(is_terminating) {
-            let hint = format!("once it is gone, run {}", rerun(&[]));
-            return Err(self.refusal(format!("{target} is still terminating"), &hint));
-        }
-
-        let count = self.verdicts().keys().filter(is_refused).count();
-        if count == 0 || self.request.options.skip_refused {
-            return Ok(());
-        }
-
-        let can_replace = self.verdicts().keys().filter(is_refused).any(|name| self.world.needs_replace_flag(name));
-        let ambiguity = self.world.ambiguous.iter().find(|(name, _)| is_refused(name));
-        let mut hint = match ambiguity {
-            Some((name, ambiguity)) => format!("choose one {name}: {}", ambiguity.reason),
-            None if can_replace => format!("overwrite the newer objects with {}", rerun(&["--replace"])),
-            None => format!("resolve the listed causes and run {}", rerun(&[])),
-        };
-        if self.verdicts().values().any(Verdict::is_action) {
-            hint = format!("add --skip-refused to restore the rest, or {hint}");
-        }
-        Err(self.refusal(format!("{count} of the objects cannot be restored safely, so nothing was restored"), &hint))
-    }
-
-    fn refusal(&self, message: String, hint: &str) -> anyhow::Error {
-        if self.protection.are_safe() {
-            return refused(message, hint);
-        }
-        let command = self.request.preview(self.range, &["--yes"]);
-        refused(
-            message,
-            &format!("do not wait: run it with --yes now, which sets the volumes at risk to Retain: {command}"),
-        )
-    }
-
-    /// Checks the plan, and applies it if the request is confirmed.
+    /// Checks the plan. If the request is confirmed, applies it, and checks the result.
     pub async fn run(&mut self) -> Result<()> {
         self.check().await?;
-        if !self.request.is_confirmed {
+        if !self.request.is_confirmed || self.plan.actions().next().is_none() {
             return Ok(());
         }
 
         // A relative time selects other changes in the next run.
-        let is_by_time = matches!(self.request.when, When::Times { .. } | When::At(Point::Time(_)));
-        if is_by_time && report::has_actions(self) {
+        if matches!(self.request.when, When::Times { .. } | When::At(Point::Time(_))) {
             note(&format!("if this is interrupted, finish it with {}", self.confirmation()));
         }
 
-        let mut restored_early = Vec::new();
+        let after = self.cluster.etcd.revision().await?;
+        let applied = Box::pin(self.apply()).await;
+        if let Ok(until) = self.cluster.etcd.revision().await {
+            self.written = Window { after, until };
+        }
+
+        let has_all_webhooks = applied?;
+        Box::pin(verify::verify(&self.cluster, &self.values, &self.world, &self.plan)).await?;
+        if has_all_webhooks || self.request.options.skip_refused {
+            return Ok(());
+        }
+
+        let error =
+            Code::UndoIncomplete.error("everything was restored, except for webhooks whose server is not ready");
+        Err(error.hint(format!("once it is, run {}", self.request.rerun(self.range, &[]))).into())
+    }
+
+    /// Returns whether all webhooks have been restored.
+    async fn apply(&mut self) -> Result<bool> {
+        let mut repaired_early = Vec::new();
         if self.plan.resets_garbage_collector {
-            restored_early = self.plan.system_roles();
-            Box::pin(apply::apply(&self.cluster, &self.values, &self.world, &self.plan, &restored_early)).await?;
+            let steps = self.plan.system_roles();
+            let names = steps.iter().flat_map(Step::names);
+            repaired_early = names.map(|name| (name.clone(), self.plan.verdicts[name].clone())).collect();
+
+            self.take(&steps).await?;
             Box::pin(self.reset_garbage_collector()).await?;
         }
 
         // Rescues come first, because a restored operator would finalize whatever is still marked for deletion.
         Box::pin(rescue::apply(&self.cluster, &self.world, &self.plan)).await?;
-        Box::pin(revert::apply(&self.cluster, &self.values, &self.world, &self.plan)).await?;
 
-        let held = webhooks::held(&self.cluster, &self.values, &self.world, &self.plan)?;
-        for group in &mut self.plan.groups {
-            group.retain(|name| !held.contains_key(name));
+        let held = webhooks::held(&self.values, &self.world, &self.plan)?;
+        for step in &mut self.plan.steps {
+            if let Step::Write(group) = step {
+                group.retain(|name| !held.contains_key(name));
+            }
         }
-        Box::pin(apply::apply(&self.cluster, &self.values, &self.world, &self.plan, &self.plan.groups)).await?;
-        self.plan.verdicts.extend(restored_early.into_iter().flatten().map(|name| (name, Verdict::Restore)));
+        self.take(&self.plan.steps).await?;
+        self.plan.verdicts.extend(repaired_early);
 
         // The collector retries a dependent that it cannot delete, and may have cached its owner just before the write.
         if self.plan.uncollected_dependents > 0 {
@@ -246,10 +227,14 @@ impl<'a> Undo<'a> {
         Box::pin(self.restore_webhooks(held)).await
     }
 
-    async fn restore_webhooks(&mut self, held: webhooks::Held) -> Result<()> {
+    async fn take(&self, steps: &[Step]) -> Result<()> {
+        Box::pin(apply::apply(&self.cluster, &self.values, &self.world, &self.plan, steps)).await
+    }
+
+    async fn restore_webhooks(&mut self, held: webhooks::Held) -> Result<bool> {
         let unready = webhooks::wait(&self.cluster, &held).await?;
         let ready = held.into_keys().filter(|name| !unready.contains_key(name)).collect();
-        Box::pin(apply::apply(&self.cluster, &self.values, &self.world, &self.plan, &[ready])).await?;
+        self.take(&[Step::Write(ready)]).await?;
 
         for (name, service) in &unready {
             let command = self.world.commands.undo(name, &[]);
@@ -257,13 +242,7 @@ impl<'a> Undo<'a> {
                 format!("it would reject Pods while {service} has no ready endpoint; to accept that, run {command}");
             self.plan.verdicts.insert(name.clone(), Verdict::Refuse(reason));
         }
-        if unready.is_empty() || self.request.options.skip_refused {
-            return Ok(());
-        }
-
-        let error =
-            Code::UndoIncomplete.error("everything was restored, except for webhooks whose server is not ready");
-        Err(error.hint(format!("once it is, run {}", self.request.rerun(self.range, &[]))).into())
+        Ok(unready.is_empty())
     }
 
     /// A cascading deletion caches its owners again, so this repeats the eviction while one makes progress.
@@ -281,6 +260,17 @@ impl<'a> Undo<'a> {
         }
         Ok(())
     }
+}
+
+/// An undo keeps no state, so taking it back selects its objects again, and then its own changes of them.
+async fn read_past(cluster: &Cluster, request: &Request, range: Range) -> Result<Past> {
+    let past = Box::pin(past::read(cluster, request, range)).await?;
+    let Some(written) = request.take_back else { return Ok(past) };
+
+    let objects = past.world.past.into_keys().chain(past.world.created.into_keys()).collect();
+    let inverse = request.inverse(objects, written);
+    cluster.backups.wait_for(written.until, &inverse.commands).await?;
+    Box::pin(past::read(cluster, &inverse, Range::Window(written))).await
 }
 
 fn refused(message: String, hint: &str) -> anyhow::Error {

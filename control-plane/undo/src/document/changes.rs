@@ -8,6 +8,12 @@ use std::fmt::{self, Write as _};
 use std::time::Duration;
 
 const HIDDEN: &str = "(hidden)";
+const PUBLIC_METADATA: [&str; 3] = ["metadata.finalizers", "metadata.labels", "metadata.ownerReferences"];
+/// kubectl's copy of the whole object.
+pub(super) const LAST_APPLIED_PATH: &str =
+    r#"metadata.annotations["kubectl.kubernetes.io/last-applied-configuration"]"#;
+/// The length at which a preview cuts a value.
+const MAX_BRIEF_CHARACTERS: usize = 200;
 /// After this time, the comparison of two texts settles for a longer diff.
 const TEXT_TIMEOUT: Duration = Duration::from_secs(1);
 
@@ -52,13 +58,7 @@ impl Comparison {
         let keys: BTreeSet<&String> = objects.flat_map(Map::keys).collect();
 
         for key in keys {
-            let path = if key.contains(['.', '[']) || key.is_empty() {
-                format!("{path}[{key:?}]")
-            } else if path.is_empty() {
-                key.clone()
-            } else {
-                format!("{path}.{key}")
-            };
+            let path = field_path(path, key);
             self.values(&path, old.and_then(|old| old.get(key)), new.and_then(|new| new.get(key)));
         }
     }
@@ -95,11 +95,21 @@ impl Comparison {
     }
 
     fn record(&mut self, path: &str, old: Option<&Value>, new: Option<&Value>) {
-        let is_public = path == "type" || path.starts_with("metadata.labels");
+        let is_public = path == "type" || PUBLIC_METADATA.iter().any(|public| path.starts_with(public));
         let is_hidden = self.hide_values && !is_public;
         let show = |value: &Value| if is_hidden { Value::from(HIDDEN) } else { value.clone() };
 
         self.changes.push(FieldChange { path: path.to_owned(), old: old.map(show), new: new.map(show) });
+    }
+}
+
+pub(super) fn field_path(parent: &str, key: &str) -> String {
+    if key.contains(['.', '[']) || key.is_empty() {
+        format!("{parent}[{key:?}]")
+    } else if parent.is_empty() {
+        key.into()
+    } else {
+        format!("{parent}.{key}")
     }
 }
 
@@ -110,6 +120,19 @@ fn unique_names(list: &[Value]) -> Option<Vec<&str>> {
 }
 
 impl FieldChange {
+    /// Returns whether the change only repeats the others.
+    pub(crate) fn is_copy(&self) -> bool {
+        self.path == LAST_APPLIED_PATH
+    }
+
+    /// Formats the change as `path: old -> new`, unless a value has several lines.
+    pub(crate) fn brief(&self) -> String {
+        if self.texts().is_some() {
+            return self.to_string();
+        }
+        format!("    {}: {} -> {}\n", Printable(&self.path), brief(self.old.as_ref()), brief(self.new.as_ref()))
+    }
+
     /// Returns both values if they are strings or absent, and one has several lines.
     fn texts(&self) -> Option<(&str, &str)> {
         let old = self.old.as_ref().map_or(Some(""), Value::as_str)?;
@@ -117,6 +140,19 @@ impl FieldChange {
 
         let is_multiline = old.lines().count() > 1 || new.lines().count() > 1;
         is_multiline.then_some((old, new))
+    }
+}
+
+fn brief(value: Option<&Value>) -> String {
+    let text = match value {
+        None => "(unset)".into(),
+        Some(value) if value.as_str() == Some(HIDDEN) => HIDDEN.into(),
+        Some(value) => Printable(&value.to_string()).to_string(),
+    };
+
+    match text.char_indices().nth(MAX_BRIEF_CHARACTERS) {
+        Some((end, _)) => format!("{}...", &text[..end]),
+        None => text,
     }
 }
 

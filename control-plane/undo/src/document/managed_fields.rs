@@ -1,27 +1,107 @@
-//! Attributes a change to field managers, from `metadata.managedFields` before and after it.
+//! Reads and edits `metadata.managedFields`, which says who last set each field.
 
 use super::items;
 use serde_json::{Map, Value};
 use std::collections::BTreeSet;
 
+/// The managers of Kubernetes' own components. k3s runs them in one process.
+const KUBERNETES: [&str; 8] = [
+    "api-priority-and-fairness-config-producer-v1",
+    "cloud-controller-manager",
+    "clusterrole-aggregation-controller",
+    "k3s",
+    "kube-apiserver",
+    "kube-controller-manager",
+    "kube-scheduler",
+    "kubelet",
+];
+/// Marks a set that has the object or list item itself, and not only its fields.
+const ITSELF: &str = ".";
+
+pub(crate) fn is_kubernetes(manager: &str) -> bool {
+    KUBERNETES.contains(&manager)
+}
+
+pub(super) fn entries(document: &Value) -> &[Value] {
+    items(&document["metadata"]["managedFields"])
+}
+
+fn is_status(entry: &Value) -> bool {
+    entry["subresource"] == "status"
+}
+
+fn is_same_writer(one: &Value, other: &Value) -> bool {
+    ["manager", "operation", "subresource"].into_iter().all(|field| one[field] == other[field])
+}
+
+/// Times are in whole seconds, and the scale subresource records none.
+fn has_written(entry: &Value, old: &Value, new: &Value) -> bool {
+    let has_same_time =
+        entries(old).iter().any(|earlier| is_same_writer(earlier, entry) && earlier["time"] == entry["time"]);
+    !has_same_time || owns_changed_value(&entry["fieldsV1"], old, new)
+}
+
 /// Returns the managers that changed a document, other than through its status subresource. An update that only removes
 /// fields leaves no record of its manager.
 pub(crate) fn managers(old: &Value, new: &Value) -> Vec<String> {
-    let mut names = BTreeSet::new();
-    for entry in items(&new["metadata"]["managedFields"]) {
-        if entry["subresource"] == "status" {
-            continue;
-        }
+    let written = entries(new).iter().filter(|entry| !is_status(entry) && has_written(entry, old, new));
+    let names: BTreeSet<&str> = written.filter_map(|entry| entry["manager"].as_str()).collect();
+    names.into_iter().map(Into::into).collect()
+}
 
-        let has_same_time = items(&old["metadata"]["managedFields"]).iter().any(|earlier| {
-            ["manager", "operation", "subresource", "time"].into_iter().all(|field| earlier[field] == entry[field])
-        });
-        // Times are in whole seconds, and the scale subresource records none.
-        if !has_same_time || owns_changed_value(&entry["fieldsV1"], old, new) {
-            names.extend(entry["manager"].as_str().map(str::to_owned));
-        }
+pub(crate) fn creators(document: &Value) -> Vec<String> {
+    managers(&Value::Null, document)
+}
+
+/// Returns whether a write went through the status subresource, with which a kubelet also sets labels.
+pub(crate) fn is_status_write(old: &Value, new: &Value) -> bool {
+    entries(new).iter().any(|entry| is_status(entry) && has_written(entry, old, new))
+}
+
+pub(crate) fn managers_of_owners(document: &Value) -> Vec<String> {
+    let owners = Owners::new(entries(document).iter()).field("metadata").field("ownerReferences");
+    owners.0.into_iter().map(|(manager, _)| manager.into()).collect()
+}
+
+/// The managers of one position in a document, each with its set of fields below it.
+pub(super) struct Owners<'a>(Vec<(&'a str, &'a Map<String, Value>)>);
+
+impl<'a> Owners<'a> {
+    pub(super) fn new(entries: impl Iterator<Item = &'a Value>) -> Self {
+        let sets = entries.filter_map(|entry| Some((entry["manager"].as_str()?, entry["fieldsV1"].as_object()?)));
+        Self(sets.filter(|(_, set)| !set.is_empty()).collect())
     }
-    names.into_iter().collect()
+
+    pub(super) fn field(&self, name: &str) -> Self {
+        let step = format!("f:{name}");
+        self.descend(|set| set.get(&step))
+    }
+
+    pub(super) fn item(&self, item: &Value) -> Self {
+        self.descend(|set| set.iter().find(|(step, _)| is_step_to(step, item)).map(|(_, below)| below))
+    }
+
+    fn descend(&self, select: impl Fn(&'a Map<String, Value>) -> Option<&'a Value>) -> Self {
+        let below = |&(manager, set): &(&'a str, &'a Map<String, Value>)| {
+            // The manager of an atomic value owns all of it.
+            Some((manager, if set.is_empty() { set } else { select(set)?.as_object()? }))
+        };
+        Self(self.0.iter().filter_map(below).collect())
+    }
+
+    /// Returns the fields that identify the items of this list, which are none in a set.
+    pub(super) fn list_keys(&self) -> Option<Vec<String>> {
+        let mut steps = self.0.iter().flat_map(|(_, set)| set.keys());
+        steps.find_map(|step| match step.split_once(':')? {
+            ("k", keys) => Some(serde_json::from_str::<Map<String, Value>>(keys).ok()?.keys().cloned().collect()),
+            ("v", _) => Some(Vec::new()),
+            _ => None,
+        })
+    }
+
+    pub(super) fn are_kubernetes(&self) -> bool {
+        !self.0.is_empty() && self.0.iter().all(|(manager, _)| is_kubernetes(manager))
+    }
 }
 
 /// Whoever changes a value becomes its only owner.
@@ -40,16 +120,77 @@ fn owns_changed_value(owned: &Value, old: &Value, new: &Value) -> bool {
 
 /// Follows one step of a `FieldsV1` path: to a field, to a list item by its keys, or to a member of a set.
 fn child<'a>(parent: &'a Value, step: &str) -> Option<&'a Value> {
-    match step.split_once(':')? {
-        ("f", field) => parent.get(field),
-        ("k", keys) => {
-            let keys: Map<String, Value> = serde_json::from_str(keys).ok()?;
-            items(parent).iter().find(|item| keys.iter().all(|(key, value)| item.get(key) == Some(value)))
-        }
-        ("v", member) => {
-            let member: Value = serde_json::from_str(member).ok()?;
-            items(parent).iter().find(|item| **item == member)
-        }
-        _ => None,
+    match step.strip_prefix("f:") {
+        Some(field) => parent.get(field),
+        None => items(parent).iter().find(|item| is_step_to(step, item)),
     }
+}
+
+fn is_step_to(step: &str, item: &Value) -> bool {
+    match step.split_once(':') {
+        Some(("k", keys)) => serde_json::from_str::<Map<String, Value>>(keys)
+            .is_ok_and(|keys| keys.iter().all(|(key, value)| item.get(key) == Some(value))),
+        Some(("v", member)) => serde_json::from_str::<Value>(member).is_ok_and(|member| member == *item),
+        _ => false,
+    }
+}
+
+/// Returns an object's `managedFields` with the fields of `manager` given back to those who had them in the past.
+/// Returns `None` if `manager` has none.
+pub(crate) fn hand_back(object: &Value, manager: &str, past: &Value) -> Option<Vec<Value>> {
+    let (taken, mut result): (Vec<Value>, Vec<Value>) =
+        entries(object).iter().cloned().partition(|entry| entry["manager"] == manager);
+    let taken = &taken.first()?["fieldsV1"];
+
+    for earlier in entries(past).iter().filter(|entry| !is_status(entry)) {
+        let Some(returned) = intersection(taken, &earlier["fieldsV1"]) else { continue };
+
+        if let Some(entry) = result.iter_mut().find(|entry| is_same_writer(entry, earlier)) {
+            entry["fieldsV1"] = union(&entry["fieldsV1"], &returned);
+        } else {
+            let mut entry = earlier.clone();
+            entry["fieldsV1"] = returned;
+            result.push(entry);
+        }
+    }
+    Some(result)
+}
+
+/// Returns a set's steps. An empty set stands for the position itself.
+fn steps(set: &Value) -> Map<String, Value> {
+    match set.as_object() {
+        Some(steps) if !steps.is_empty() => steps.clone(),
+        _ => Map::from_iter([(ITSELF.into(), Map::new().into())]),
+    }
+}
+
+fn set_of(mut steps: Map<String, Value>) -> Value {
+    if steps.len() == 1 {
+        steps.remove(ITSELF);
+    }
+    steps.into()
+}
+
+fn intersection(one: &Value, other: &Value) -> Option<Value> {
+    let other = steps(other);
+
+    let mut shared = Map::new();
+    for (step, below) in steps(one) {
+        let Some(other) = other.get(&step) else { continue };
+        let below = if step == ITSELF { Some(below) } else { intersection(&below, other) };
+        shared.extend(below.map(|below| (step, below)));
+    }
+    (!shared.is_empty()).then(|| set_of(shared))
+}
+
+fn union(one: &Value, other: &Value) -> Value {
+    let mut all = steps(one);
+    for (step, below) in steps(other) {
+        let below = match all.get(&step) {
+            Some(existing) if step != ITSELF => union(existing, &below),
+            _ => below,
+        };
+        all.insert(step, below);
+    }
+    set_of(all)
 }

@@ -93,16 +93,47 @@ fn a_diff_shows_only_what_changed() {
 }
 
 #[test]
-fn a_secrets_diff_shows_only_its_keys_labels_and_type() {
+fn a_secrets_diff_shows_only_its_keys_labels_owners_and_type() {
     let old = json!({"data": {"type": "old"}});
-    let new =
-        json!({"data": {"type": "new"}, "metadata": {"annotations": {"a": "b"}, "labels": {"c": "d"}}, "type": "e"});
+    let metadata = json!({"annotations": {"a": "b"}, "labels": {"c": "d"}, "ownerReferences": [{"uid": "f"}]});
+    let new = json!({"data": {"type": "new"}, "metadata": metadata, "type": "e"});
 
     let expected = [
         "data.type: - (hidden) + (hidden)",
         "metadata.annotations.a: + (hidden)",
         r#"metadata.labels.c: + "d""#,
+        r#"metadata.ownerReferences: + [{"uid":"f"}]"#,
         r#"type: + "e""#,
     ];
     assert_eq!(shown(&old, &new, true), expected);
+}
+
+#[test]
+fn other_content_leaves_the_rest_of_an_object_alone() {
+    let live = parsed("deployment-4");
+    let past = content(parsed("deployment"));
+
+    let updated = with_content(live.clone(), past.clone());
+
+    assert_eq!(content(updated.clone()), past);
+    assert_eq!(updated["metadata"], live["metadata"]);
+    assert_eq!(updated["status"], live["status"]);
+}
+
+#[test]
+fn reverted_fields_return_to_their_managers_and_others_keep_theirs() {
+    let object = |entries: &[(&str, Value)]| {
+        let entries = entries.iter().map(|(manager, set)| json!({"manager": manager, "fieldsV1": {"f:data": set}}));
+        json!({"metadata": {"managedFields": entries.collect::<Value>()}})
+    };
+    let past = object(&[("pipeline", json!({"f:a": {}, "f:b": {}, "f:c": {}})), ("gone", json!({"f:d": {}}))]);
+    let bystander = ("bystander", json!({"f:c": {}}));
+    let reverted =
+        object(&[("pipeline", json!({"f:b": {}})), bystander.clone(), ("undo", json!({"f:a": {}, "f:d": {}}))]);
+
+    let entries = hand_back(&reverted, "undo", &past).unwrap();
+
+    let expected = object(&[("pipeline", json!({"f:a": {}, "f:b": {}})), bystander, ("gone", json!({"f:d": {}}))]);
+    assert_eq!(Value::from(entries), expected["metadata"]["managedFields"]);
+    assert_eq!(hand_back(&expected, "undo", &past), None);
 }

@@ -63,43 +63,6 @@ fn removing_an_owner_changes_nothing_else() {
 }
 
 #[test]
-fn an_update_has_the_past_content_and_the_live_metadata() {
-    // Objects of different kinds differ in every part that an update combines.
-    for (past, live, format) in
-        [("deployment", "claim", PROTOBUF), ("deployment", "claim-json", JSON), ("deployment-json", "claim", JSON)]
-    {
-        let (update, content_type) = update_body(&stored(past), &stored(live), 42).unwrap();
-        let update = document::parse(&update).unwrap();
-
-        let mut metadata = parsed(live)["metadata"].take();
-        metadata["labels"] = json!({"app": "web"});
-        metadata["resourceVersion"] = "42".into();
-
-        assert_eq!(content_type, format);
-        assert_eq!(update["metadata"], metadata);
-        assert_eq!(document::content(update), document::content(parsed(past)));
-    }
-}
-
-#[test]
-fn an_update_in_json_has_the_live_status() {
-    let (update, _) = update_body(&stored("widget"), &stored("claim-json"), 42).unwrap();
-    let update: Value = serde_json::from_slice(&update).unwrap();
-
-    assert_eq!(update["status"], parsed("claim-json")["status"]);
-    assert_eq!(document::content(update), document::content(parsed("widget")));
-}
-
-#[test]
-fn an_update_never_drops_an_unknown_field() {
-    let past = edit(&stored("claim"), |body| body.with(99, b"new"), |_| {}).unwrap();
-
-    let (update, _) = update_body(&past, &stored("claim"), 42).unwrap();
-    assert_eq!(body(&update).get(99).text(), "new");
-    assert!(update_body(&past, &stored("claim-json"), 42).is_err());
-}
-
-#[test]
 fn cbor_is_sent_as_json() {
     assert_eq!(request_body(&stored("widget")).unwrap(), (parsed("widget").to_string().into_bytes(), JSON));
     assert_eq!(request_body(&stored("claim")).unwrap(), (stored("claim"), PROTOBUF));

@@ -25,7 +25,14 @@ fn a_stateful_set_reads_the_same_from_protobuf_and_json() {
     let protobuf = decoded("statefulsets", "set");
     let json = decoded("statefulsets", "set-json");
 
-    assert_eq!(protobuf.details, Details::StatefulSet(ClaimTemplates { names: vec!["logs".into()], ordinals: 5..7 }));
+    assert_eq!(
+        protobuf.details,
+        Details::StatefulSet(ClaimTemplates {
+            names: vec!["logs".into()],
+            ordinals: 5..7,
+            ..ClaimTemplates::default()
+        })
+    );
     assert!(protobuf.created.is_some());
     assert_eq!(format!("{protobuf:?}"), format!("{json:?}"));
 }
@@ -95,4 +102,17 @@ fn a_header_needs_only_a_uid() {
     for sample in ["secret", "ports-none", "ports-json"] {
         assert_eq!(Header::read(&stored(sample)), None);
     }
+}
+
+#[test]
+fn finished_jobs_and_bootstrap_tokens_expire() {
+    let finished =
+        serde_json::json!({"type": "Failed", "status": "True", "lastTransitionTime": "2026-01-01T00:00:00Z"});
+    let job = serde_json::json!({"spec": {"ttlSecondsAfterFinished": 60}, "status": {"conditions": [finished]}});
+    let token = serde_json::json!({"data": {"expiration": Base64::encode_string(b"2026-01-01T00:01:00Z")}});
+    let expected = "2026-01-01T00:01:00Z".parse().ok();
+
+    assert_eq!(expiry(&Name::global("jobs", "a"), &job), expected);
+    assert_eq!(expiry(&Name::global("secrets", "bootstrap-token-abcdef"), &token), expected);
+    assert_eq!(expiry(&Name::global("secrets", "login"), &token), None);
 }

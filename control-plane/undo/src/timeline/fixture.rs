@@ -1,8 +1,8 @@
 //! Builds timelines for tests. Each change takes one revision and one second.
 
 use super::Timeline;
-use crate::Name;
 use crate::backups::{Event, Moment};
+use crate::{Keyring, Name};
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
@@ -14,7 +14,34 @@ pub(crate) fn owned_by(uid: &str) -> Value {
     json!({"metadata": {"ownerReferences": [{"uid": uid, "controller": true}]}})
 }
 
-impl Timeline<'_> {
+/// Makes a manager the owner of all of an object's fields.
+pub(crate) fn by(manager: &str, mut object: Value) -> Value {
+    let fields = all_fields(&object);
+    object["metadata"]["managedFields"] = json!([{"manager": manager, "fieldsV1": fields}]);
+    object
+}
+
+fn all_fields(value: &Value) -> Value {
+    let fields = value.as_object().into_iter().flatten();
+    Value::Object(fields.map(|(name, field)| (format!("f:{name}"), all_fields(field))).collect())
+}
+
+impl<'a> Timeline<'a> {
+    /// Returns a timeline whose window has only the `changes`.
+    pub(crate) fn with_changes(
+        keyring: &'a Keyring,
+        before: impl Fn(&mut Timeline<'_>),
+        changes: impl Fn(&mut Timeline<'_>),
+    ) -> Self {
+        let mut timeline = Self::new(keyring, 1).unwrap();
+        before(&mut timeline);
+        timeline.creations.clear();
+        timeline.window.after = timeline.window.until;
+
+        changes(&mut timeline);
+        timeline
+    }
+
     /// Stores an object. Its default UID is its key.
     pub(crate) fn write(&mut self, key: &str, mut object: Value) {
         if object["metadata"]["uid"].is_null() {

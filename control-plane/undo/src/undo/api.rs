@@ -1,7 +1,7 @@
 //! An undo's requests to the running API server.
 
 use super::Cluster;
-use super::past::Values;
+use super::values::Values;
 use crate::code::Code;
 use crate::name::TEMPORARY_PREFIX;
 use crate::object::Object;
@@ -9,15 +9,21 @@ use crate::{Name, edit};
 use anyhow::Result;
 use e2d_terminal::exit::Exit;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
+use http::Method;
+use http::header::{ACCEPT, CONTENT_TYPE};
 use ipnet::IpNet;
 use k8s_openapi::api::networking::v1::ServiceCIDR;
 use kube::api::ListParams;
+use kube::core::Status;
 use kube::{Api, Client};
-use std::collections::BTreeMap;
+use serde_json::Value;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The errors that the API server's update handler returns right after it has decoded the body.
 const AFTER_DECODING: [&str; 2] = ["does not match the name on the URL", "does not match the expected API version"];
-const CONCURRENCY: usize = 16;
+pub(super) const CONCURRENCY: usize = 16;
+pub(super) const NOT_FOUND: u16 = 404;
+pub(super) const CONFLICT: u16 = 409;
 
 /// Sets the `problem` of each built-in object that the API server cannot decode.
 pub(super) async fn check_decoding(
@@ -29,8 +35,7 @@ pub(super) async fn check_decoding(
     let built_in = objects.iter_mut().filter(|(name, object)| !name.resource.contains('.') && object.problem.is_none());
     let checks = stream::iter(built_in).map(|(name, object)| async move {
         progress.show("checking that the API server can decode the objects");
-        let stored = values.get(name)?;
-        let plain = cluster.keyring.decrypt(name, &stored)?;
+        let plain = values.plain(name)?;
         object.problem = decoding_problem(&cluster.api, name, &object.api_version, &plain).await?;
         Ok(())
     });
@@ -47,7 +52,7 @@ async fn decoding_problem(api: &Client, name: &Name, api_version: &str, plain: &
     for version in [api_version].into_iter().chain(stable.as_deref()) {
         let request =
             http::Request::put(path(&name.sibling(&name.resource, TEMPORARY_PREFIX), version) + "?dryRun=All");
-        let Ok(request) = request.header(http::header::CONTENT_TYPE, format).body(body.clone()) else { break };
+        let Ok(request) = request.header(CONTENT_TYPE, format).body(body.clone()) else { break };
         match api.request_text(request).await {
             Err(kube::Error::Api(status)) if AFTER_DECODING.iter().any(|text| status.message.contains(text)) => {
                 return Ok(None);
@@ -58,6 +63,47 @@ async fn decoding_problem(api: &Client, name: &Name, api_version: &str, plain: &
     }
     // The API server's own message could quote the object.
     Ok(Some(format!("the API server cannot decode it as {api_version:?}")))
+}
+
+/// Sends JSON. The inner error is the API server's rejection.
+pub(super) async fn send(
+    cluster: &Cluster,
+    method: Method,
+    url: &str,
+    body: Option<&Value>,
+) -> Result<Result<Value, Box<Status>>> {
+    let format = if method == Method::PATCH { "application/merge-patch+json" } else { "application/json" };
+    let request = http::Request::builder().method(method).uri(url);
+    let request = request.header(CONTENT_TYPE, format).header(ACCEPT, "application/json");
+
+    let body = body.map(Value::to_string).unwrap_or_default();
+    match cluster.api.request(request.body(body.into_bytes())?).await {
+        Ok(answer) => Ok(Ok(answer)),
+        Err(kube::Error::Api(status)) => Ok(Err(status)),
+        Err(error) => Err(failed("reach the API server")(error)),
+    }
+}
+
+/// Describes a rejected update without the values that the API server quotes.
+pub(super) fn rejection(name: &Name, status: &Status) -> String {
+    let causes = status.details.iter().flat_map(|details| &details.causes);
+    let fields: BTreeSet<&str> = causes.map(|cause| cause.field.as_str()).filter(|field| !field.is_empty()).collect();
+    let fields = Vec::from_iter(fields).join(", ");
+
+    let text = if status.message.contains("immutable") && !fields.is_empty() {
+        format!("{fields} is immutable")
+    } else if name.resource == "secrets" {
+        let mut names = status.message.split(['"', '\'']).skip(1);
+        let is_by_admission = ["webhook", "Policy"].iter().any(|word| status.message.contains(word));
+        let origin = names.find(|one| *one != name.name && !one.contains(' '));
+        match origin {
+            Some(origin) if is_by_admission => format!("admission rejects its past state ({origin})"),
+            _ => format!("the API server rejects its past state: {} {fields}", status.reason),
+        }
+    } else {
+        format!("the API server rejects its past state: {}", status.message.lines().next().unwrap_or_default())
+    };
+    text.replace(char::is_control, "?").replace('`', "'")
 }
 
 /// Returns an object's URL path.

@@ -1,12 +1,12 @@
-//! Writes an undo's objects. Each transaction requires that their names, cluster IPs and node ports are still free, and
+//! Takes the steps of a plan. Each transaction that restores objects requires that their names, cluster IPs and node ports are still free, and
 //! that their namespaces, CRDs and volumes are still as planned. An interrupted undo therefore leaves nothing to clean up.
 
 use super::allocators::{self, NODE_PORTS_KEY, NodePorts};
-use super::past::Values;
-use super::plan::{Plan, Verdict, World};
+use super::plan::{Plan, Step, Verdict, World};
 use super::replace::{self, Dependents};
 use super::sealing::Sealer;
-use super::{Cluster, changed};
+use super::values::Values;
+use super::{Cluster, changed, remove, revert};
 use crate::Name;
 use crate::e2d_api::KeyWrite;
 use crate::e2d_api::key_write::Operation;
@@ -16,6 +16,7 @@ use crate::name::CRDS;
 use crate::object::Details;
 use anyhow::Result;
 use std::collections::{BTreeMap, BTreeSet};
+use std::mem::discriminant;
 use std::time::Duration;
 
 /// The most that etcd allows in a transaction.
@@ -44,44 +45,66 @@ pub(super) async fn apply(
     values: &Values,
     world: &World,
     plan: &Plan,
-    groups: &[Vec<Name>],
+    steps: &[Step],
 ) -> Result<()> {
-    let one_per_resource: BTreeMap<&String, &Name> =
-        groups.iter().flatten().map(|name| (&name.resource, name)).collect();
+    let groups: Vec<&[Name]> = steps.iter().filter_map(Step::written).collect();
+    let mut writer = prepare(cluster, values, world, plan, &groups.concat()).await?;
+
+    let wait = cluster.backups.start_wait();
+    let total: usize = steps.iter().map(|step| step.names().len()).sum();
+    let mut done = 0;
+
+    for run in steps.chunk_by(|one, next| discriminant(one) == discriminant(next)) {
+        let names = run.iter().flat_map(Step::names);
+        match run[0] {
+            Step::Write(_) => {
+                let groups: Vec<&[Name]> = run.iter().map(Step::names).collect();
+                for batch in batches(&groups, writer.max_objects(), |name| values.size(name)) {
+                    wait.show(&format!("restoring objects ({done} of {total})"));
+                    writer.write_and_settle(&batch).await?;
+                    done += batch.len();
+                }
+                writer.orphan_remaining(names).await?;
+            }
+            Step::Revert(_) => {
+                for name in names {
+                    wait.show(&format!("reverting objects ({done} of {total})"));
+                    revert::apply(cluster, values, world, name).await?;
+                    done += 1;
+                }
+            }
+            Step::Remove(_) => remove::apply(cluster, world, plan, &names.collect::<Vec<_>>()).await?,
+        }
+    }
+    Ok(())
+}
+
+/// Does what can fail before the first write.
+async fn prepare<'a>(
+    cluster: &'a Cluster,
+    values: &'a Values,
+    world: &'a World,
+    plan: &'a Plan,
+    names: &[Name],
+) -> Result<Writer<'a>> {
+    let one_per_resource: BTreeMap<&String, &Name> = names.iter().map(|name| (&name.resource, name)).collect();
     let samples = one_per_resource.into_values().map(|name| Ok((name.clone(), values.get(name)?)));
     let sealer = Sealer::prepare(cluster, &samples.collect::<Result<Vec<_>>>()?).await?;
 
-    let replaced: Vec<&Name> =
-        groups.iter().flatten().filter(|name| plan.verdicts[*name] == Verdict::Replace).collect();
+    let replaced: Vec<&Name> = names.iter().filter(|name| plan.verdicts[*name] == Verdict::Replace).collect();
     let dependents = replace::prepare(cluster, world, &replaced).await?;
-    let max_objects = if replaced.is_empty() { BATCH_OBJECTS } else { BATCH_OBJECTS_REPLACING };
-
-    let mut writer = Writer { cluster, values, world, plan, sealer, dependents, confirmed: BTreeMap::new() };
-    let progress = cluster.backups.start_wait();
-    let total = groups.iter().flatten().count();
-    let mut done = 0;
-    for batch in batches(groups, max_objects, |name| values.size(name)) {
-        progress.show(&format!("restoring objects ({done} of {total})"));
-        writer.write(&batch).await?;
-        done += batch.len();
-        // Until then, the garbage collector's lookup of a custom resource that owns other objects would find nothing.
-        if batch.iter().any(|name| name.resource == CRDS) {
-            tokio::time::sleep(CRD_DELAY).await;
-        }
-    }
-
-    if replaced.is_empty() { Ok(()) } else { writer.orphan_remaining(&replaced).await }
+    Ok(Writer { cluster, values, world, plan, sealer, dependents, confirmed: BTreeMap::new() })
 }
 
 /// Packs the groups into transactions. Only a group that exceeds the limits on its own is split.
-fn batches(groups: &[Vec<Name>], max_objects: usize, size: impl Fn(&Name) -> usize) -> Vec<Vec<&Name>> {
+fn batches<'a>(groups: &[&'a [Name]], max_objects: usize, size: impl Fn(&Name) -> usize) -> Vec<Vec<&'a Name>> {
     let fits = |batch: &[&Name], more: &[Name]| {
         batch.len() + more.len() <= max_objects
             && batch.iter().copied().chain(more).map(&size).sum::<usize>() <= BATCH_BYTES
             && more.iter().filter_map(Name::crd).all(|crd| !batch.contains(&&crd))
     };
     let mut batches: Vec<Vec<&Name>> = Vec::new();
-    for group in groups {
+    for group in groups.iter().copied() {
         // A claim is never separated from its volume, which follows it.
         for (index, unit) in
             group.chunk_by(|_, next| next.resource == "persistentvolumes").flat_map(|unit| unit.chunks(2)).enumerate()
@@ -96,10 +119,24 @@ fn batches(groups: &[Vec<Name>], max_objects: usize, size: impl Fn(&Name) -> usi
 }
 
 impl Writer<'_> {
+    fn max_objects(&self) -> usize {
+        if self.plan.names(&Verdict::Replace).next().is_none() { BATCH_OBJECTS } else { BATCH_OBJECTS_REPLACING }
+    }
+
+    async fn write_and_settle(&mut self, batch: &[&Name]) -> Result<()> {
+        self.write(batch).await?;
+
+        // Until then, the garbage collector's lookup of a custom resource that owns other objects would find nothing.
+        if batch.iter().any(|name| name.resource == CRDS) {
+            tokio::time::sleep(CRD_DELAY).await;
+        }
+        Ok(())
+    }
+
     async fn write(&mut self, batch: &[&Name]) -> Result<()> {
         for _ in 0..MAX_ATTEMPTS {
             let mut writes = self.transaction(batch).await?;
-            if !self.add_orphaning(batch, &mut writes).await? {
+            if !self.add_orphaning(&self.dependents, batch, &mut writes).await? {
                 continue;
             }
 
@@ -123,8 +160,13 @@ impl Writer<'_> {
 
     /// Orphans the newer objects' dependents in the same transaction, before their controllers can adopt them again.
     /// Those that do not fit are written at once. Returns `false` if one of those had changed.
-    async fn add_orphaning(&self, batch: &[&Name], writes: &mut Vec<KeyWrite>) -> Result<bool> {
-        for orphan in self.dependents.orphan(self.cluster, self.world, batch).await? {
+    async fn add_orphaning(
+        &self,
+        dependents: &Dependents,
+        batch: &[&Name],
+        writes: &mut Vec<KeyWrite>,
+    ) -> Result<bool> {
+        for orphan in dependents.orphan(self.cluster, self.world, batch).await? {
             let bytes: usize = writes.iter().chain([&orphan]).map(|write| write.value.len()).sum();
             if writes.len() < MAX_OPERATIONS && bytes <= BATCH_BYTES {
                 writes.push(orphan);
@@ -136,12 +178,16 @@ impl Writer<'_> {
     }
 
     /// Orphans what the newer objects created or adopted until they were replaced.
-    async fn orphan_remaining(&mut self, replaced: &[&Name]) -> Result<()> {
-        self.dependents = replace::find_dependents(self.cluster, self.world, replaced).await?;
+    async fn orphan_remaining(&self, written: impl Iterator<Item = &Name>) -> Result<()> {
+        let replaced: Vec<&Name> = written.filter(|name| self.plan.verdicts[*name] == Verdict::Replace).collect();
+        if replaced.is_empty() {
+            return Ok(());
+        }
+        let dependents = replace::find_dependents(self.cluster, self.world, &replaced).await?;
 
         for _ in 0..MAX_ATTEMPTS {
             let mut writes = Vec::new();
-            if !self.add_orphaning(replaced, &mut writes).await? {
+            if !self.add_orphaning(&dependents, &replaced, &mut writes).await? {
                 continue;
             }
             if writes.is_empty() || self.cluster.etcd.write(writes).await?.is_empty() {
@@ -238,15 +284,14 @@ impl Writer<'_> {
     }
 
     fn value(&self, name: &Name) -> Result<Vec<u8>> {
-        let stored = self.values.get(name)?;
-        let plain = self.cluster.keyring.decrypt(name, &stored)?;
+        let plain = self.values.plain(name)?;
         match self.plan.verdicts[name] {
             Verdict::RestoreUnbound => self.seal(name, unbind_claim(&plain)?),
             Verdict::Replace if name.crd().is_some() => {
                 let newer = self.cluster.document(name, &self.world.overwritten[name])?;
                 self.seal(name, raise_generation(&plain, &newer)?)
             }
-            _ => self.seal(name, plain.into()),
+            _ => self.seal(name, plain),
         }
     }
 

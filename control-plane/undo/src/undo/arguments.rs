@@ -49,9 +49,18 @@ pub struct Arguments {
     revisions: Option<Window>,
     #[command(flatten)]
     point: PointArguments,
-    /// Also revert edits, through the API; without a time, the object's last edit
+    /// Also revert the edited fields, through the API; without a time, the object's last edit
     #[arg(long)]
     revert: bool,
+    /// Also remove the objects that were created in the window, except namespaces, CRDs, claims and volumes
+    #[arg(long)]
+    delete_created: bool,
+    /// Keep the edits of this field manager; repeatable
+    #[arg(long, value_name = "NAME", requires = "revert")]
+    ignore_manager: Vec<String>,
+    /// Restore the named objects without their owners
+    #[arg(long)]
+    orphan: bool,
     /// Overwrite objects that were recreated after their deletion
     #[arg(long)]
     replace: bool,
@@ -64,6 +73,9 @@ pub struct Arguments {
     /// Confirm that the disk of this deleted volume exists, if it is not on EBS; repeatable
     #[arg(long, value_name = "VOLUME")]
     disk_exists: Vec<String>,
+    /// Take back this undo, which wrote these revisions; each undo prints that command
+    #[arg(long, value_name = "FIRST..LAST", conflicts_with = "since")]
+    take_back: Option<Window>,
     /// Refuse if the plan is no longer that of the preview that printed this ID
     #[arg(long, value_name = "ID")]
     plan_id: Option<Pin>,
@@ -99,9 +111,25 @@ impl Arguments {
         if self.revert && filter.patterns.len() > 1 && matches!(when, When::Unspecified) {
             return Err("to revert several objects, pass --since or --at".into());
         }
+        if self.delete_created && self.since.is_none() && self.revisions.is_none() {
+            return Err(format!("--delete-created needs --since or --revisions; see {}", commands.summary()));
+        }
+        if !self.ignore_manager.is_empty() && self.since.is_none() && self.revisions.is_none() {
+            return Err("--ignore-manager needs --since or --revisions".into());
+        }
+        if self.orphan && !filter.has_names() {
+            return Err("--orphan needs objects as KIND/NAME".into());
+        }
+        if self.take_back.is_some() && matches!(when, When::Unspecified) {
+            return Err(
+                "--take-back needs the --revision or --revisions of the undo; use the command that it printed".into()
+            );
+        }
 
         let options = Options {
             revert: self.revert,
+            delete_created: self.delete_created,
+            orphan: self.orphan,
             replace: self.replace,
             skip_refused: self.skip_refused,
             empty_volumes: self.empty_volumes,
@@ -111,6 +139,8 @@ impl Arguments {
             when,
             options,
             existing_disks: self.disk_exists.clone(),
+            ignored_managers: self.ignore_manager.clone(),
+            take_back: self.take_back,
             pin: self.plan_id.clone(),
             is_confirmed: self.yes && !self.dry_run,
             commands,

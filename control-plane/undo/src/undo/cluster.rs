@@ -1,10 +1,10 @@
 //! The connections to the running cluster.
 
-use super::identity;
+use super::{Request, identity};
 use crate::etcd::Etcd;
 use crate::host::Disks;
 use crate::object::Object;
-use crate::{Backups, Commands, Keyring, Name, document};
+use crate::{Backups, Commands, Keyring, Name, Point, document};
 use anyhow::Result;
 use camino::Utf8PathBuf;
 use serde_json::Value;
@@ -24,7 +24,7 @@ pub struct Connection<'a> {
 }
 
 pub(super) struct Cluster {
-    /// Also keeps the forwarded socket of `etcd` open.
+    /// Those of the latest epoch. They also keep the forwarded socket of `etcd` open.
     pub(super) backups: Backups,
     pub(super) etcd: Etcd,
     pub(super) api: kube::Client,
@@ -59,21 +59,24 @@ impl Cluster {
         Ok((document["metadata"]["uid"].clone(), document::content(document)))
     }
 
-    /// Edits a stored value, and keeps its encryption.
-    pub(super) fn edit(
-        &self,
-        name: &Name,
-        stored: &[u8],
-        change: impl FnOnce(&[u8]) -> Result<Vec<u8>>,
-    ) -> Result<Vec<u8>> {
-        let plain = change(&self.keyring.decrypt(name, stored)?)?;
-        self.keyring.encrypt_like(name, stored, plain)
-    }
-
     /// Returns etcd's current revision, once the backups have it.
     pub(super) async fn wait_for_backups(&self, commands: &Commands) -> Result<i64> {
         let current = self.etcd.revision().await?;
         self.backups.wait_for(current, commands).await?;
         Ok(current)
+    }
+
+    /// Returns the backups of the request's epoch.
+    pub(super) fn backups_for(&self, request: &Request) -> Backups {
+        self.backups.in_epoch(request.commands.epoch.clone())
+    }
+
+    /// Returns the last revision of the request's epoch, once the backups have it.
+    pub(super) async fn last_revision(&self, request: &Request) -> Result<i64> {
+        if request.commands.epoch.is_none() {
+            return self.wait_for_backups(&request.commands).await;
+        }
+        let (last, _) = self.backups_for(request).position(&Point::Time("now".into())).await?;
+        Ok(last.revision)
     }
 }

@@ -1,12 +1,12 @@
 //! Finds deletions in the backups' log of changes.
 
-use super::Cluster;
 use super::revert::FIELD_MANAGER;
 use crate::Point;
 use crate::backups::{Event, LogQuery, Moment};
+use crate::change::edits::{Author, author};
 use crate::name::common_prefix;
-use crate::object::Object;
-use crate::{Name, document};
+use crate::object::{Header, Object};
+use crate::{Backups, Keyring, Name};
 use anyhow::Result;
 use jiff::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
@@ -37,17 +37,23 @@ impl Deletion {
 
 type Logs = BTreeMap<Name, KeyLog>;
 
-pub(super) async fn of(cluster: &Cluster, names: &BTreeSet<Name>, after: Option<i64>) -> Result<Logs> {
-    read(cluster, &common_prefix(names), after, &|name| names.contains(name)).await
+pub(super) async fn of(
+    backups: &Backups,
+    keyring: &Keyring,
+    names: &BTreeSet<Name>,
+    after: Option<i64>,
+) -> Result<Logs> {
+    read(backups, keyring, &common_prefix(names), after, &|name| names.contains(name)).await
 }
 
 /// Follows all claims and volumes, whose keys share a prefix.
-pub(super) async fn of_storage(cluster: &Cluster) -> Result<Logs> {
-    read(cluster, "/registry/persistentvolume", None, &|_| true).await
+pub(super) async fn of_storage(backups: &Backups, keyring: &Keyring) -> Result<Logs> {
+    read(backups, keyring, "/registry/persistentvolume", None, &|_| true).await
 }
 
 pub(super) async fn read(
-    cluster: &Cluster,
+    backups: &Backups,
+    keyring: &Keyring,
     scope: &str,
     after: Option<i64>,
     selects: &dyn Fn(&Name) -> bool,
@@ -59,10 +65,12 @@ pub(super) async fn read(
             Event::Delete(name) if selects(&name) => logs.entry(name).or_default().delete(moment),
             Event::Put { name, is_new, stored } if selects(&name) => {
                 let log = logs.entry(name.clone()).or_default();
-                if !is_new && is_edit(cluster, &name, &log.value, stored) {
+                if !is_new && log.value.is_empty() {
+                    log.first_update = Some((moment.revision, stored.into()));
+                } else if !is_new && is_edit(keyring, &name, &log.value, stored) {
                     log.last_edit = Some(moment.revision);
                 }
-                log.put(moment, Object::decode(&name, moment.revision, stored, &cluster.keyring), stored);
+                log.put(moment, Object::decode(&name, moment.revision, stored, keyring), stored);
             }
             _ => {}
         }
@@ -71,7 +79,7 @@ pub(super) async fn read(
 
     let query =
         LogQuery { scope: Some(scope), after: after.map(Point::Revision), with_values: true, ..LogQuery::default() };
-    cluster.backups.log(query, &mut follow).await?;
+    backups.log(query, &mut follow).await?;
 
     for log in logs.values_mut() {
         // With `--keep-history`, Helm's last step is to mark the record again.
@@ -81,13 +89,13 @@ pub(super) async fn read(
     Ok(logs)
 }
 
-/// A revert does not count, so that repeating it does not bring the mistake back.
-fn is_edit(cluster: &Cluster, name: &Name, old: &[u8], new: &[u8]) -> bool {
-    let (Ok(old), Ok(new)) = (cluster.document(name, old), cluster.document(name, new)) else { return true };
+/// Kubernetes' own writes do not count. Nor does a revert, so that repeating it does not bring the mistake back.
+pub(super) fn is_edit(keyring: &Keyring, name: &Name, old: &[u8], new: &[u8]) -> bool {
+    let (Ok(old), Ok(new)) = (keyring.decrypt(name, old), keyring.decrypt(name, new)) else { return true };
 
-    let is_revert = document::managers(&old, &new).iter().any(|manager| manager == FIELD_MANAGER);
-    let is_same_object = old["metadata"]["uid"] == new["metadata"]["uid"];
-    is_same_object && !is_revert && document::content(old) != document::content(new)
+    let uid = |plain| Header::read(plain).map(|header| header.uid);
+    let is_mistake = |author: Author| author != Author::Kubernetes && !author.is(FIELD_MANAGER);
+    uid(&old) == uid(&new) && author(name, &old, &new).is_some_and(is_mistake)
 }
 
 fn helm_status(object: &Object) -> Option<&str> {
@@ -105,6 +113,8 @@ pub(super) struct KeyLog {
     pub(super) deletions: Vec<Deletion>,
     /// The revision of the last change of content since the last deletion.
     pub(super) last_edit: Option<i64>,
+    /// The revision and value of a write whose previous value is older than the log. It may be an edit.
+    pub(super) first_update: Option<(i64, Vec<u8>)>,
     /// When the current object began to terminate.
     began: Option<Moment>,
     object: Option<Object>,
@@ -133,6 +143,7 @@ impl KeyLog {
     fn roll_back(&mut self, restored_revision: i64) {
         self.began.take_if(|moment| moment.revision > restored_revision);
         self.last_edit.take_if(|revision| *revision > restored_revision);
+        self.first_update.take_if(|(revision, _)| *revision > restored_revision);
         self.object.take_if(|object| object.revision > restored_revision);
     }
 
@@ -140,6 +151,7 @@ impl KeyLog {
         let Some(Moment { revision, time }) = self.began.take() else { return };
 
         self.last_edit = None;
+        self.first_update = None;
         self.deletions.push(Deletion {
             before: revision - 1,
             time,

@@ -92,7 +92,7 @@ async fn retain(cluster: &Cluster, risk: &Risk) -> Result<bool> {
             operation: Operation::Put.into(),
             key: risk.volume.key().into(),
             expected_revision: volume.revision,
-            value: cluster.edit(&risk.volume, &stored.value, retain_volume)?,
+            value: cluster.keyring.edit(&risk.volume, &stored.value, retain_volume)?,
             ..KeyWrite::default()
         };
         let conflicts = cluster.etcd.write(vec![claim_unchanged, update_volume]).await?;

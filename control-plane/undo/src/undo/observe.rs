@@ -1,15 +1,16 @@
 //! Reads what the running cluster has in place of the past objects, and what they depend on.
 
 use super::allocators::{self, NodePorts};
-use super::past::Values;
 use super::plan::World;
-use super::{Cluster, Request, api, operators, replace, revert};
+use super::values::Values;
+use super::{Cluster, Request, api, operators, remove, replace, revert};
 use crate::Name;
 use crate::e2d_api::StoredKey;
 use crate::host::Disks;
 use crate::name::{CLAIMS, VOLUMES};
 use crate::object::{Details, Object};
 use anyhow::Result;
+use jiff::Timestamp;
 use std::collections::{BTreeMap, BTreeSet};
 
 type Objects = BTreeMap<Name, Object>;
@@ -21,11 +22,14 @@ pub(super) async fn storage(cluster: &Cluster) -> Result<Objects> {
 
 /// Reads [`World::live`]. It has all claims and volumes, because any of them may use a past object's disk.
 pub(super) async fn live(cluster: &Cluster, world: &World) -> Result<Objects> {
-    let mut names = BTreeSet::new();
+    let mut names: BTreeSet<Name> = world.created.keys().cloned().collect();
     for (name, object) in &world.past {
         names.insert(name.clone());
         names.extend(name.containers());
-        names.extend(object.owners.iter().filter_map(|uid| world.owners.get(uid)).cloned());
+        for owner in object.owners.iter().filter_map(|uid| world.owners.get(uid)) {
+            names.insert(owner.clone());
+            names.extend(owner.containers());
+        }
         if let Details::Service { addresses, .. } = &object.details {
             names.extend(addresses.iter().copied().map(allocators::ip_name));
         }
@@ -54,7 +58,9 @@ pub(super) async fn refresh(
     values: &Values,
     world: &mut World,
 ) -> Result<()> {
+    world.now = Timestamp::now();
     world.live = live(cluster, world).await?;
+    world.dependents = remove::dependents(cluster, world).await?;
     world.marked = operators::marked(cluster, world).await?;
     world.claim_users = replace::claim_users(cluster, world).await?;
     revert::observe(cluster, values, world).await?;

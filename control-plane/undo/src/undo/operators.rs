@@ -15,11 +15,15 @@ use std::collections::{BTreeMap, BTreeSet};
 
 pub(super) const ALL_GROUPS: &str = "*";
 
-/// An API group whose objects can be updated, and the namespace to which that is limited.
-pub(super) type Power = (String, Option<String>);
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct UpdatePermission {
+    pub(super) api_group: String,
+    /// The namespace to which it is limited.
+    pub(super) namespace: Option<String>,
+}
 
-/// Returns [`World::powers`].
-pub(super) fn powers(timeline: &Timeline<'_>, world: &World) -> BTreeMap<Name, BTreeSet<Power>> {
+/// Returns [`World::permissions`].
+pub(super) fn permissions(timeline: &Timeline<'_>, world: &World) -> BTreeMap<Name, BTreeSet<UpdatePermission>> {
     let grants_access = |name: &Name| {
         name.resource.ends_with("roles")
             || name.resource.ends_with("rolebindings")
@@ -31,22 +35,27 @@ pub(super) fn powers(timeline: &Timeline<'_>, world: &World) -> BTreeMap<Name, B
 
     // A mistake can have removed a rule, so every version counts.
     let documents = |name: &Name| -> Vec<Value> {
-        timeline.live_versions(name).filter_map(|version| timeline.document(name, version).ok()).collect()
+        timeline.live_versions(name).filter_map(|version| timeline.document(name, version.span).ok()).collect()
     };
-    let mut of_accounts = BTreeMap::<Name, BTreeSet<Power>>::new();
-    let mut powers = BTreeMap::<Name, BTreeSet<Power>>::new();
+    let mut of_accounts = BTreeMap::<Name, BTreeSet<UpdatePermission>>::new();
+    let mut permissions = BTreeMap::<Name, BTreeSet<UpdatePermission>>::new();
 
     for name in timeline.names_of("clusterrolebindings").chain(timeline.names_of("rolebindings")) {
         for binding in documents(name) {
             let role = role_of(name, &binding);
             let groups: BTreeSet<String> = documents(&role).iter().flat_map(updatable_groups).collect();
-            let granted = groups.iter().map(|group| (group.clone(), name.namespace.clone()));
+            let granted = groups
+                .iter()
+                .map(|group| UpdatePermission { api_group: group.clone(), namespace: name.namespace.clone() });
 
             for account in service_accounts(name, &binding) {
                 of_accounts.entry(account.clone()).or_default().extend(granted.clone());
                 // A running operator needs these three. Kubernetes' own roles have wildcards, and must never wait.
                 for needed in [name.clone(), role.clone(), account] {
-                    powers.entry(needed).or_default().extend(granted.clone().filter(|(group, _)| group != ALL_GROUPS));
+                    permissions
+                        .entry(needed)
+                        .or_default()
+                        .extend(granted.clone().filter(|one| one.api_group != ALL_GROUPS));
                 }
             }
         }
@@ -57,12 +66,12 @@ pub(super) fn powers(timeline: &Timeline<'_>, world: &World) -> BTreeMap<Name, B
             let spec = workload.pointer("/spec/jobTemplate/spec").unwrap_or(&workload["spec"]);
             let account = spec["template"]["spec"]["serviceAccountName"].as_str().unwrap_or("default");
             let granted = of_accounts.get(&name.sibling("serviceaccounts", account));
-            powers.entry(name.clone()).or_default().extend(granted.into_iter().flatten().cloned());
+            permissions.entry(name.clone()).or_default().extend(granted.into_iter().flatten().cloned());
         }
     }
 
-    powers.retain(|name, _| world.past.contains_key(name));
-    powers
+    permissions.retain(|name, _| world.past.contains_key(name));
+    permissions
 }
 
 fn items(list: &Value) -> impl Iterator<Item = &Value> {
@@ -96,7 +105,7 @@ fn updatable_groups(role: &Value) -> Vec<String> {
 
 /// Reads [`World::marked`].
 pub(super) async fn marked(cluster: &Cluster, world: &World) -> Result<BTreeSet<Name>> {
-    let groups: BTreeSet<&str> = world.powers.values().flatten().map(|(group, _)| group.as_str()).collect();
+    let groups: BTreeSet<&str> = world.permissions.values().flatten().map(|one| one.api_group.as_str()).collect();
     let prefixes = if groups.contains(ALL_GROUPS) {
         vec![PREFIX.into()]
     } else {

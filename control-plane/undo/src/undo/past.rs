@@ -3,51 +3,40 @@
 use super::plan::World;
 use super::request::Range;
 use super::select::{self, LeftOut, Selection};
+use super::values::Values;
 use super::{Cluster, Request, operators, refused, storage};
-use crate::name::VOLUMES;
-use crate::spool::{Span, Spool};
-use crate::timeline::Timeline;
-use crate::{Name, Window};
+use crate::name::{VOLUMES, system_namespace};
+use crate::timeline::{Selects, Timeline, Uid};
+use crate::{Backups, Name, Window};
 use anyhow::Result;
 use e2d_terminal::output::note;
 use std::collections::BTreeMap;
 
-/// The stored values of past objects.
-pub(super) struct Values {
-    spool: Spool,
-    spans: BTreeMap<Name, Span>,
-    edited: BTreeMap<Name, Span>,
+pub(super) struct Past {
+    /// Has the selected objects, decoded.
+    pub(super) world: World,
+    pub(super) values: Values,
+    pub(super) left_out: LeftOut,
 }
 
-impl Values {
-    pub(super) fn insert(&mut self, name: &Name, value: &[u8]) -> Result<()> {
-        self.spans.insert(name.clone(), self.spool.push(value)?);
-        Ok(())
-    }
-
-    pub(super) fn size(&self, name: &Name) -> usize {
-        self.spans[name].length
-    }
-
-    pub(super) fn get(&self, name: &Name) -> Result<Vec<u8>> {
-        self.spool.get(self.spans[name])
-    }
-
-    /// Returns an edited object's value at the end of the window.
-    pub(super) fn after_edits(&self, name: &Name) -> Result<Option<Vec<u8>>> {
-        self.edited.get(name).map(|span| self.spool.get(*span)).transpose()
-    }
+struct Reader<'a> {
+    cluster: &'a Cluster,
+    backups: Backups,
+    request: &'a Request,
+    range: Range,
 }
 
-/// Returns the selected objects decoded in `World::past`, and their stored bytes in `Values`.
-pub(super) async fn read(cluster: &Cluster, request: &Request, range: Range) -> Result<(World, Values, LeftOut)> {
-    let (timeline, selection) = match select_in_namespace(cluster, request, range).await? {
+/// Reads from the request's epoch.
+pub(super) async fn read(cluster: &Cluster, request: &Request, range: Range) -> Result<Past> {
+    let reader = Reader { cluster, backups: cluster.backups_for(request), request, range };
+    let (timeline, selection) = match reader.select_in_namespace().await? {
         Some(found) => found,
-        None => select_in_cluster(cluster, request, range).await?,
+        None => reader.select(&|_| true).await?,
     };
 
-    let Selection { mut world, mut spans, edited, mut left_out } = selection;
-    world.powers = operators::powers(&timeline, &world);
+    let Selection { mut world, mut spans, edits, mut left_out } = selection;
+    world.is_from_earlier_epoch = reader.backups.epoch.is_some();
+    world.permissions = operators::permissions(&timeline, &world);
     report_unreadable(&timeline, &world);
 
     // `storage::complete` adds claims whose deletion began earlier, and may need any of the volumes for them.
@@ -60,67 +49,93 @@ pub(super) async fn read(cluster: &Cluster, request: &Request, range: Range) -> 
         }
     }
 
-    let mut values = Values { spool: timeline.spool, spans, edited };
-    Box::pin(storage::complete(cluster, end, &volumes, &mut world, &mut values)).await?;
+    let mut values = Values { keyring: cluster.keyring.clone(), spool: timeline.spool, spans, edits };
+    values.take_out_edits(&mut world)?;
+    Box::pin(storage::complete(&reader.backups, end, &volumes, &mut world, &mut values)).await?;
+    values.drop_fatal_owners(&mut world)?;
+
     left_out.objects.retain(|name, _| !world.past.contains_key(name));
-    Ok((world, values, left_out))
+    world.created.retain(|name, _| !world.past.contains_key(name));
+    Ok(Past { world, values, left_out })
 }
 
-/// Owner references point only from a dependent to its owner, so all objects are read to find the dependents.
-async fn select_in_cluster<'a>(
-    cluster: &'a Cluster,
-    request: &Request,
-    range: Range,
-) -> Result<(Timeline<'a>, Selection)> {
-    let mut timeline = Timeline::new(&cluster.keyring, range.start())?;
-    timeline.read_state(&cluster.backups, &|_| true).await?;
-    if let Range::Window(window) = range {
-        timeline.read_changes(&cluster.backups, Some(window.until)).await?;
-        check_window(&timeline, request, window)?;
-    }
-
-    let selection = select::select(&timeline, request, range)?;
-    Ok((timeline, selection))
-}
-
-/// Skips the other namespaces, where a namespaced object can own nothing. Returns `None` if the selection needs them.
-async fn select_in_namespace<'a>(
-    cluster: &'a Cluster,
-    request: &Request,
-    range: Range,
-) -> Result<Option<(Timeline<'a>, Selection)>> {
-    let Range::At(revision) = range else { return Ok(None) };
-    let Some(namespace) = &request.filter.namespace else { return Ok(None) };
-
-    // These would have to be read twice, because they lead to a Namespace or a volume.
-    if request.storage_targets().iter().any(|target| !target.resource.is_empty()) {
-        return Ok(None);
-    }
-
-    let is_needed = |name: &Name| {
-        let is_elsewhere = name.namespace.as_ref().is_some_and(|other| other != namespace);
-        let grants_access = matches!(name.resource.as_str(), "roles" | "rolebindings");
-        !is_elsewhere || grants_access || request.mentions(name)
-    };
-    let mut timeline = Timeline::new(&cluster.keyring, revision)?;
-    timeline.read_state(&cluster.backups, &is_needed).await?;
-
-    let selection = select::select(&timeline, request, range)?;
-    let is_complete = selection.world.past.keys().all(|name| name.namespace.as_ref() == Some(namespace));
-    Ok(is_complete.then_some((timeline, selection)))
-}
-
-fn check_window(timeline: &Timeline<'_>, request: &Request, window: Window) -> Result<()> {
-    let reached = timeline.window.until;
-    let (message, usable) = match timeline.rollback {
-        Some(revision) => {
-            let message = format!("the whole cluster was restored during that window, at revision {revision}");
-            (message, Window { after: revision + 1, until: reached })
+impl<'a> Reader<'a> {
+    /// Owner references point only from a dependent to its owner, so all objects that may be dependents are read.
+    async fn select(&self, selects: Selects<'_>) -> Result<(Timeline<'a>, Selection)> {
+        let mut timeline = Timeline::new(&self.cluster.keyring, self.range.start())?;
+        timeline.read_state(&self.backups, selects).await?;
+        if let Range::Window(window) = self.range {
+            timeline.read_changes(&self.backups, Some(window.until), selects).await?;
+            self.check_window(&timeline, window)?;
         }
-        None if reached < window.until => (format!("the backups end at revision {reached}"), timeline.window),
-        None => return Ok(()),
-    };
-    Err(refused(message, &format!("for the rest of the window, run {}", request.preview(Range::Window(usable), &[]))))
+        self.check_cluster(&timeline).await?;
+
+        let selection = select::select(&timeline, self.request, self.range)?;
+        Ok((timeline, selection))
+    }
+
+    /// Skips the other namespaces, where a namespaced object can own nothing. Returns `None` if the selection needs them.
+    async fn select_in_namespace(&self) -> Result<Option<(Timeline<'a>, Selection)>> {
+        let request = self.request;
+        let Some(namespace) = &request.filter.namespace else { return Ok(None) };
+
+        // A longer window has changes elsewhere, which the preview lists.
+        let is_long = matches!(self.range, Range::Window(window) if window.until > window.after + 1);
+        // These would have to be read twice, because they lead to a Namespace or a volume.
+        let leads_elsewhere = request.storage_targets().iter().any(|target| !target.resource.is_empty());
+        if is_long || leads_elsewhere || !request.filter.has_names() {
+            return Ok(None);
+        }
+
+        let is_needed = |name: &Name| {
+            let is_elsewhere = name.namespace.as_ref().is_some_and(|other| other != namespace);
+            let grants_access = matches!(name.resource.as_str(), "roles" | "rolebindings");
+            !is_elsewhere || grants_access || request.mentions(name)
+        };
+        let (timeline, selection) = self.select(&is_needed).await?;
+
+        let world = &selection.world;
+        let stays_inside = world.past.keys().all(|name| name.namespace.as_ref() == Some(namespace));
+        let mut owners = world.targets.iter().flat_map(|target| &world.past[target].owners);
+        let is_complete = stays_inside && owners.all(|uid| world.owners.contains_key(uid));
+        Ok(is_complete.then_some((timeline, selection)))
+    }
+
+    fn check_window(&self, timeline: &Timeline<'_>, window: Window) -> Result<()> {
+        let reached = timeline.window.until;
+        let (message, usable) = match timeline.rollback {
+            Some(revision) => {
+                let message = format!("the whole cluster was restored during that window, at revision {revision}");
+                (message, Window { after: revision + 1, until: reached })
+            }
+            None if reached < window.until => (format!("the backups end at revision {reached}"), timeline.window),
+            None => return Ok(()),
+        };
+
+        let hint = if usable.is_empty() {
+            format!("find the mistake with {}", self.request.commands.summary())
+        } else {
+            format!("for the rest of the window, run {}", self.request.preview(Range::Window(usable), &[]))
+        };
+        Err(refused(message, &hint))
+    }
+
+    /// An agent's store also takes the backups of a cluster that was rebuilt in the place of another.
+    async fn check_cluster(&self, timeline: &Timeline<'_>) -> Result<()> {
+        let Some(epoch) = &self.backups.epoch else { return Ok(()) };
+
+        let namespace = system_namespace();
+        let past = timeline.at(&namespace, timeline.window.until).map(|version| version.uid);
+        let live = self.cluster.get(&namespace).await?.map(|object| Uid::of(&object.uid));
+        if past.is_none() || past == live {
+            return Ok(());
+        }
+
+        let revision = self.range.start().to_string();
+        let browse = self.request.commands.control_plane("browse", &[], &["--revision", &revision]);
+        let message = format!("epoch {epoch} has the backups of another cluster: its kube-system has another UID");
+        Err(refused(message, &format!("copy the objects out of {browse}")))
+    }
 }
 
 fn report_unreadable(timeline: &Timeline<'_>, world: &World) {

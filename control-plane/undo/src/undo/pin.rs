@@ -16,7 +16,7 @@ const DIGEST_BYTES: usize = 6;
 pub(crate) struct Pin {
     /// etcd's revision at the preview.
     revision: i64,
-    /// Of the past objects that exist after the undo.
+    /// Of the past objects that exist after the undo, and the created ones that do not.
     digest: String,
 }
 
@@ -30,6 +30,10 @@ impl Pin {
             let past = &world.past[name];
             digest.update(format!("{name} {} {}\n", past.uid, past.revision).as_bytes());
         }
+        for (name, _) in plan.removals.iter().filter(|(_, verdict)| matches!(verdict, Verdict::Remove | Verdict::Gone))
+        {
+            digest.update(format!("without {name} {}\n", world.created[name].uid).as_bytes());
+        }
         Self { revision, digest: hex::encode(&digest.finish().as_ref()[..DIGEST_BYTES]) }
     }
 
@@ -39,8 +43,10 @@ impl Pin {
             return Ok(Some("it now covers other objects".into()));
         }
 
-        // What the plan overwrites must have the content that it had at the preview.
-        let overwritten = plan.names(&Verdict::Replace).chain(plan.names(&Verdict::Revert));
+        // What the plan overwrites must have the content that it had at the preview. The revert of an edit needs no
+        // such check, because a later change of its fields is a conflict.
+        let changed = plan.names(&Verdict::Replace).chain(&plan.reverts);
+        let overwritten = changed.filter(|name| world.overwritten.contains_key(name));
         let written_since = overwritten.filter(|name| world.live[*name].revision > self.revision);
         let mut previewed: BTreeMap<_, _> = written_since.map(|name| (name.clone(), None)).collect();
         if previewed.is_empty() {

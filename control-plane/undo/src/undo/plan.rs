@@ -1,25 +1,33 @@
-//! Decides which past objects are safe to restore, and in which order. Does no I/O.
+//! Decides which objects are safe to restore, revert and remove, and in which order. Does no I/O.
 
 mod dependencies;
+mod edits;
 mod existing;
 mod order;
 mod owners;
+mod removals;
 pub(super) mod risks;
 #[cfg(test)]
 mod tests;
 mod warnings;
 
+pub(super) use edits::{DryRun, Edit, list_fields};
 pub(super) use existing::is_rescuable;
+pub(super) use order::Step;
+pub(super) use removals::{Dependent, Dependents, is_never_removed};
 pub(super) use warnings::warnings;
 
 use super::Options;
 use super::allocators::{NodePorts, ip_name};
-use super::operators::Power;
+use super::operators::UpdatePermission;
 use crate::name::CLAIMS;
 use crate::object::{Details, Object};
+use crate::timeline::Uid;
 use crate::{Commands, Name};
 use ipnet::IpNet;
-use std::collections::{BTreeMap, BTreeSet};
+use jiff::Timestamp;
+use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::ops::Range;
 
 #[derive(Debug, Default)]
 pub(super) struct World {
@@ -27,10 +35,20 @@ pub(super) struct World {
     /// The undo's revision, or the one after which its window starts.
     pub(super) start: i64,
     pub(super) is_window: bool,
+    /// Whether the past revisions are those of another history than the live ones.
+    pub(super) is_from_earlier_epoch: bool,
     /// The objects that the operator has named.
     pub(super) targets: BTreeSet<Name>,
     /// The selected objects and what their deletion removes, as they were.
     pub(super) past: BTreeMap<Name, Object>,
+    /// How a past object differs from what the operator may expect.
+    pub(super) remarks: BTreeMap<Name, String>,
+    /// The objects to remove.
+    pub(super) created: BTreeMap<Name, Object>,
+    /// The objects that existed before the window, if there are any to remove.
+    pub(super) older: HashSet<Uid>,
+    /// The namespaces, CRDs and owners that an undo from the same revision could restore.
+    pub(super) intact_at_start: BTreeSet<Name>,
     /// Whether `past` is from the last revision before each deletion.
     pub(super) is_just_before_deletion: bool,
     /// The names of past owners, by UID.
@@ -39,20 +57,22 @@ pub(super) struct World {
     pub(super) revertible: BTreeSet<Name>,
     /// Those of them that no deletion has selected.
     pub(super) only_edited: BTreeSet<Name>,
+    /// The ordinals that each `StatefulSet` has unless its edits are reverted.
+    pub(super) running_ordinals: BTreeMap<Name, Range<u64>>,
     pub(super) ambiguous: BTreeMap<Name, Ambiguity>,
     /// What an operator could update if a past object returned.
-    pub(super) powers: BTreeMap<Name, BTreeSet<Power>>,
+    pub(super) permissions: BTreeMap<Name, BTreeSet<UpdatePermission>>,
 
+    pub(super) now: Timestamp,
     /// Today's objects that have a past object's name, or that a past object refers to.
     pub(super) live: BTreeMap<Name, Object>,
-    /// The stored values of the edited and the newer objects.
+    /// The stored values of the objects that would be overwritten as a whole.
     pub(super) overwritten: BTreeMap<Name, Vec<u8>>,
-    /// Those of them that have Argo CD as a field manager.
+    /// The edited and the newer objects that have Argo CD as a field manager.
     pub(super) applied_by_argo: BTreeSet<Name>,
-    /// The verdict on each edited object, and on each newer one whose content forbids its replacement.
-    pub(super) edits: BTreeMap<Name, Verdict>,
-    /// The changed fields of each edited object, for display.
-    pub(super) edited_fields: BTreeMap<Name, String>,
+    pub(super) edits: BTreeMap<Name, Edit>,
+    /// Those of all live objects, if there are any to remove.
+    pub(super) dependents: Dependents,
     /// The terminating custom resources that wait for an operator.
     pub(super) marked: BTreeSet<Name>,
     /// For each newer claim in use, a Pod that uses it and how to stop that.
@@ -81,6 +101,10 @@ pub(crate) enum Verdict {
     /// Cancels an unfinished deletion.
     Rescue,
     Revert,
+    /// Deletes a created object.
+    Remove,
+    /// The created object no longer exists.
+    Gone,
     /// The object was edited, and stays as it is.
     Changed,
     /// The cluster has the object, with the same UID.
@@ -96,7 +120,7 @@ impl Verdict {
     }
 
     pub(crate) fn is_action(&self) -> bool {
-        self.is_write() || matches!(self, Self::Rescue | Self::Revert)
+        self.is_write() || matches!(self, Self::Rescue | Self::Revert | Self::Remove)
     }
 }
 
@@ -104,9 +128,16 @@ type Verdicts = BTreeMap<Name, Verdict>;
 
 #[derive(Debug)]
 pub(super) struct Plan {
+    /// Those on the past objects.
     pub(super) verdicts: Verdicts,
-    /// The objects to write, in order. Each group belongs in one transaction, if it fits.
-    pub(super) groups: Vec<Vec<Name>>,
+    /// Those on the created objects.
+    pub(super) removals: Verdicts,
+    /// The objects to revert, some of which are rescued first.
+    pub(super) reverts: BTreeSet<Name>,
+    /// What follows the rescues, in order.
+    pub(super) steps: Vec<Step>,
+    /// The deleted objects that refused ones need, and that are not selected.
+    pub(super) missing: BTreeSet<Name>,
     /// Whether the garbage collector must first forget that the owners were deleted.
     pub(super) resets_garbage_collector: bool,
     /// How many dependents of the written objects it has yet to delete.
@@ -118,15 +149,16 @@ impl Plan {
         self.verdicts.iter().filter(move |(_, verdict)| *verdict == wanted).map(|(name, _)| name)
     }
 
-    /// Returns the objects to revert, configuration first.
-    pub(super) fn reverts(&self) -> Vec<&Name> {
-        let mut names: Vec<&Name> = self.names(&Verdict::Revert).collect();
-        names.sort_by_key(|name| order::rank(name));
-        names
+    pub(super) fn rows(&self) -> impl Iterator<Item = (&Name, &Verdict)> {
+        self.verdicts.iter().chain(&self.removals)
     }
 
-    /// Returns the groups without which kube-controller-manager, and so the garbage collector, may not work.
-    pub(super) fn system_roles(&self) -> Vec<Vec<Name>> {
+    pub(super) fn actions(&self) -> impl Iterator<Item = (&Name, &Verdict)> {
+        self.rows().filter(|(_, verdict)| verdict.is_action())
+    }
+
+    /// Returns the steps without which kube-controller-manager, and so the garbage collector, may not work.
+    pub(super) fn system_roles(&self) -> Vec<Step> {
         let is_system_role = |name: &Name| {
             let is_role =
                 matches!(name.resource.as_str(), "clusterroles" | "clusterrolebindings" | "roles" | "rolebindings");
@@ -134,7 +166,8 @@ impl Plan {
                 && name.name.starts_with("system:")
                 && name.namespace.as_ref().is_none_or(|one| one == "kube-system")
         };
-        self.groups.iter().filter(|group| group.iter().all(is_system_role)).cloned().collect()
+        let repairs = self.steps.iter().filter(|step| !matches!(step, Step::Remove(_)));
+        repairs.filter(|step| step.names().iter().all(is_system_role)).cloned().collect()
     }
 }
 
@@ -158,8 +191,21 @@ pub(super) fn plan(world: &World) -> Plan {
         verdicts.extend(blocked);
     }
 
+    let is_reverted = |name: &Name, verdict: &Verdict| match verdict {
+        Verdict::Rescue => world.judge_edit(name) == Verdict::Revert,
+        other => *other == Verdict::Revert,
+    };
+    let reverts =
+        verdicts.iter().filter(|(name, verdict)| is_reverted(name, verdict)).map(|(name, _)| name.clone()).collect();
+
+    let created = world.created.iter();
+    let removals = created.map(|(name, object)| (name.clone(), world.judge_removal(name, object, &verdicts))).collect();
+
     Plan {
-        groups: order::groups(world, &verdicts),
+        steps: order::steps(world, &verdicts, &reverts, &removals),
+        missing: world.missing_dependencies(&verdicts),
+        removals,
+        reverts,
         resets_garbage_collector: owners::may_be_cached(world, &verdicts),
         uncollected_dependents: owners::uncollected_dependents(world, &verdicts),
         verdicts,
@@ -176,6 +222,11 @@ pub(super) fn is_workload(name: &Name) -> bool {
 impl World {
     fn owners_of<'a>(&'a self, object: &'a Object) -> impl Iterator<Item = &'a Name> {
         object.owners.iter().filter_map(|uid| self.owners.get(uid))
+    }
+
+    /// Returns whether a live object is known to be the past one, unwritten since.
+    pub(super) fn is_unchanged(&self, name: &Name) -> bool {
+        !self.is_from_earlier_epoch && self.live.get(name).is_some_and(|live| live.revision == self.past[name].revision)
     }
 
     /// Decides whether to restore one past `object`, by comparing it with the live cluster. Whether its dependencies
@@ -208,6 +259,11 @@ impl World {
 
             // The name is free.
             (None, Some(problem)) => refuse(problem),
+            (None, None) if object.expires.is_some_and(|time| time <= self.now) => {
+                let revision = object.revision.max(self.start).to_string();
+                let browse = self.commands.control_plane("browse", &[], &["--revision", &revision]);
+                skip(&format!("it has expired, and Kubernetes would delete it again; to copy it, run {browse}"))
+            }
             (None, None) => match &object.details {
                 Details::UnfinishedJob if !self.targets.contains(name) => {
                     let command = self.commands.undo(name, &[]);

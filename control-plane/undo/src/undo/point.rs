@@ -1,22 +1,22 @@
-//! Chooses the revisions that an undo restores from. It never chooses between objects that have had the same name.
+//! Chooses the epoch and the revisions that an undo restores from.
 
-use super::deletions::{self, Deletion, KeyLog};
+mod by_name;
+mod kept;
+
+use super::deletions::{self, Deletion};
 use super::plan::World;
 use super::recent::Recent;
 use super::request::Range;
 use super::{Cluster, LeftOut, Request, When, refused};
-use crate::Point;
-use crate::backups::{Event, Moment};
-use crate::name::{HELM_PREFIX, PREFIX};
+use crate::code::is_not_covered;
+use crate::name::HELM_PREFIX;
 use crate::object::Object;
-use crate::{Name, Window};
+use crate::{Backups, Name, Point, Window, catalog};
 use anyhow::Result;
 use e2d_terminal::output::note;
 use jiff::Timestamp;
 use std::collections::BTreeSet;
 use std::fmt;
-
-const NO_DELETION: &str = "has no deletion in the searched backups";
 
 /// What tells an object from the others that have had its name.
 pub(crate) struct Lifetime {
@@ -49,51 +49,105 @@ impl fmt::Display for Lifetime {
 }
 
 pub(super) struct Choice {
+    pub(super) backups: Backups,
     pub(super) range: Range,
+    /// What the backups cannot tell about that state.
+    pub(super) caveat: Option<String>,
     /// What was read to find the range.
     search: Option<(Recent, Deletion)>,
 }
 
-impl From<Range> for Choice {
-    fn from(range: Range) -> Self {
-        Self { range, search: None }
-    }
-}
-
 pub(super) async fn choose(cluster: &Cluster, request: &Request) -> Result<Choice> {
+    let backups = &cluster.backups_for(request);
     let range = match (&request.when, &request.filter.helm_release) {
         (When::At(Point::Revision(revision)), _) => Range::At(*revision),
-        (When::At(time), _) => Range::At(cluster.backups.revision(time).await?),
         (When::Revisions(window), _) => Range::Window(*window),
-        (When::Times { since, until }, _) => Range::Window(between(cluster, request, since, until.as_ref()).await?),
         (When::Unspecified, Some(release)) => Range::Window(uninstall(cluster, request, release).await?),
-        (When::Unspecified, None) => return by_name(cluster, request).await,
+        (When::Unspecified, None) => return Box::pin(by_name::choose(cluster, request)).await,
+        (When::At(Point::Time(time)), _) => return Box::pin(at_time(cluster, request, time)).await,
+        (When::Times { since, until }, _) => return Box::pin(between(cluster, request, since, until.as_deref())).await,
     };
-    Ok(range.into())
+    Ok(Choice::new(backups, range))
 }
 
-async fn between(cluster: &Cluster, request: &Request, since: &str, until: Option<&String>) -> Result<Window> {
-    let until = match until {
-        Some(time) => cluster.backups.revision(&Point::Time(time.clone())).await?,
-        None => cluster.wait_for_backups(&request.commands).await?,
+/// Falls back to the newest kept state before the time that has the named objects.
+async fn at_time(cluster: &Cluster, request: &Request, text: &str) -> Result<Choice> {
+    let backups = cluster.backups_for(request);
+    let error = match find_time(&backups, text).await {
+        Ok((backups, revision)) => return Ok(Choice::new(&backups, Range::At(revision))),
+        Err(error) => error,
     };
-    let after = cluster.backups.start(Some(Point::Time(since.into()))).await?;
+    let Some(time) = catalog::past_time(text).filter(|_| is_not_covered(&error)) else { return Err(error) };
 
-    if until < after && matches!(request.when, When::Times { until: Some(_), .. }) {
+    for epoch in catalog::epochs(&backups).await?.iter().filter(|epoch| epoch.began_by(time)) {
+        if let Some(choice) = kept::find(cluster, request, epoch, Some(time)).await? {
+            return Ok(choice);
+        }
+    }
+    Err(error)
+}
+
+/// Returns the backups of the epoch that covers a time, and the revision at that time.
+async fn find_time(backups: &Backups, text: &str) -> Result<(Backups, i64)> {
+    let point = Point::Time(text.into());
+    let error = match backups.revision(&point).await {
+        Ok(revision) => return Ok((backups.clone(), revision)),
+        Err(error) => error,
+    };
+    let Some(time) = catalog::past_time(text).filter(|_| is_not_covered(&error)) else { return Err(error) };
+
+    let epoch = catalog::epochs(backups).await?.into_iter().find(|epoch| epoch.began_by(time));
+    let Some(earlier) = epoch.filter(|epoch| epoch.backups.epoch != backups.epoch) else { return Err(error) };
+    let revision = earlier.backups.revision(&point).await?;
+    Ok((earlier.backups, revision))
+}
+
+async fn between(cluster: &Cluster, request: &Request, since: &str, until: Option<&str>) -> Result<Choice> {
+    let backups = cluster.backups_for(request);
+    let (backups, last) = match until {
+        Some(time) => find_time(&backups, time).await?,
+        None => (backups, cluster.last_revision(request).await?),
+    };
+
+    let after = match backups.start(Some(Point::Time(since.into()))).await {
+        Err(error) if is_not_covered(&error) && catalog::past_time(since).is_some() => {
+            let covered = Window { after: backups.start(None).await?, until: last };
+            return Err(not_covered(request, &backups, since, covered));
+        }
+        other => other?,
+    };
+
+    if last < after && until.is_some() {
         let hint = format!("swap the two times, or find the window with {}", request.commands.summary());
         return Err(refused("--until is earlier than --since".into(), &hint));
     }
-    Ok(Window { after, until: until.max(after) })
+    Ok(Choice::new(&backups, Range::Window(Window { after, until: last.max(after) })))
+}
+
+fn not_covered(request: &Request, backups: &Backups, since: &str, covered: Window) -> anyhow::Error {
+    let mut hint = format!(
+        "find an earlier mistake with {}, or name its objects to get them from a kept snapshot",
+        request.commands.summary()
+    );
+    if !covered.is_empty() {
+        let command = request.in_epoch(backups).preview(Range::Window(covered), &[]);
+        hint = format!("{hint}; for the changes since then, run {command}");
+    }
+
+    let message = format!("the backups have every change only since revision {}, not since {since:?}", covered.after);
+    crate::Code::HistoryUnavailable.error(message).hint(hint).into()
 }
 
 /// Returns the window in which Helm uninstalled a release. It starts by marking the release's record.
 async fn uninstall(cluster: &Cluster, request: &Request, release: &str) -> Result<Window> {
-    let current = cluster.wait_for_backups(&request.commands).await?;
+    let backups = cluster.backups_for(request);
+    let current = cluster.last_revision(request).await?;
 
+    let is_record = |name: &Name| name.helm_release() == Some(release);
     let mut all = Vec::new();
     for resource in ["secrets", "configmaps"] {
         let records = Name { namespace: request.filter.namespace.clone(), ..Name::global(resource, HELM_PREFIX) };
-        let logs = deletions::read(cluster, &records.key(), None, &|name| name.helm_release() == Some(release)).await?;
+        let logs = deletions::read(&backups, &cluster.keyring, &records.key(), None, &is_record).await?;
         all.extend(logs.into_values().flat_map(|log| log.deletions));
     }
     all.sort_by_key(|deletion| deletion.before);
@@ -133,78 +187,11 @@ async fn uninstall(cluster: &Cluster, request: &Request, release: &str) -> Resul
     }
 }
 
-/// Returns the revision before the named object's deletion or last edit, or the window of several deletions.
-async fn by_name(cluster: &Cluster, request: &Request) -> Result<Choice> {
-    let current = cluster.wait_for_backups(&request.commands).await?;
-    let recent = Recent::read(cluster, request, None).await?;
-    let names = resolve(cluster, request, &recent).await?;
-    let mut logs = deletions::of(cluster, &names, None).await?;
-    let is_single = names.len() == 1;
-
-    let mut found = Vec::new();
-    for name in &names {
-        let mut log = logs.remove(name).unwrap_or_default();
-        if is_single
-            && request.options.revert
-            && let Some(edit) = log.last_edit
-        {
-            let diff = request.commands.control_plane("history", &name.arguments(), &["--diff"]);
-            note(&format!("this covers only the last edit, at revision {edit}; for earlier ones, see {diff}"));
-            return Ok(Range::At(edit - 1).into());
-        }
-
-        let mut candidates = candidates(cluster, name, std::mem::take(&mut log.deletions)).await?;
-        if candidates.len() > 1 {
-            let message = format!("{} deleted objects have had the name {name}", candidates.len());
-            return Err(ambiguous(&message, &candidates, |deletion| request.rerun(Range::At(deletion.before), &[])));
-        }
-
-        if let Some(deletion) = candidates.pop() {
-            found.push(deletion);
-        } else if cluster.get(name).await?.is_some_and(|object| object.is_terminating) {
-            // It has been terminating for longer than the backups reach.
-            if is_single {
-                return Ok(Range::At(current).into());
-            }
-            let hint = format!("undo it on its own first: {}", request.commands.undo(name, &[]));
-            return Err(refused(format!("the deletion of {name} began before the searched backups"), &hint));
-        } else {
-            return Err(not_deleted(request, name, &log, &recent));
-        }
-    }
-
-    found.sort_by_key(|deletion| deletion.before);
-    let first = found.remove(0);
-    Ok(match found.last() {
-        Some(last) => Range::Window(Window { after: first.before, until: last.before + 1 }).into(),
-        None => Choice { range: Range::At(first.before), search: Some((recent, first)) },
-    })
-}
-
-/// Looks for the named objects in the log, and then among those that exist.
-async fn resolve(cluster: &Cluster, request: &Request, recent: &Recent) -> Result<BTreeSet<Name>> {
-    if let Ok(names) = request.find(recent.mentioned.iter(), NO_DELETION) {
-        return Ok(names);
-    }
-
-    let mut known = recent.mentioned.clone();
-    cluster.etcd.objects(PREFIX, &mut |name, _| known.extend(request.mentions(&name).then_some(name))).await?;
-    request.find(known.iter(), NO_DELETION)
-}
-
-fn not_deleted(request: &Request, name: &Name, log: &KeyLog, recent: &Recent) -> anyhow::Error {
-    let hint = if let Some(command) = recent.undo_contents(name, &request.commands) {
-        format!("some of its contents were deleted; to undo that, run {command}")
-    } else if let Some(edit) = log.last_edit {
-        let command = request.commands.undo(name, &["--revision", &(edit - 1).to_string(), "--revert"]);
-        format!("it was changed; to revert its last change, run {command}")
-    } else {
-        request.search_hint()
-    };
-    refused(format!("{name} {NO_DELETION}"), &hint)
-}
-
 impl Choice {
+    fn new(backups: &Backups, range: Range) -> Self {
+        Self { backups: backups.clone(), range, caveat: None, search: None }
+    }
+
     /// Describes the only named object, and adds what is known about its deletion to `world` and `left_out`.
     pub(super) async fn describe(
         &mut self,
@@ -213,11 +200,18 @@ impl Choice {
         world: &mut World,
         left_out: &mut LeftOut,
     ) -> Option<(Name, Lifetime)> {
+        if request.take_back.is_some() {
+            return None;
+        }
+
         let revision = match self.range {
             Range::At(revision) => revision,
             Range::Window(window) => {
-                add_borderline(cluster, request, window, world, left_out).await;
-                return None;
+                add_borderline(&self.backups, request, window, world, left_out).await;
+
+                let is_last_edit = matches!(request.when, When::Unspecified) && world.targets.len() == 1;
+                let target = world.targets.first().filter(|_| is_last_edit)?;
+                return Some((target.clone(), Lifetime::new(Some(&world.past[target]), None)));
             }
         };
         let target = world.targets.first()?.clone();
@@ -241,11 +235,11 @@ impl Choice {
 }
 
 /// A deletion just before `--until` can be in a backup from just after it.
-async fn add_borderline(cluster: &Cluster, request: &Request, window: Window, world: &World, left_out: &mut LeftOut) {
+async fn add_borderline(backups: &Backups, request: &Request, window: Window, world: &World, left_out: &mut LeftOut) {
     if !matches!(request.when, When::Times { until: Some(_), .. }) {
         return;
     }
-    let Ok(following) = Recent::read(cluster, request, Some(window.until)).await else { return };
+    let Ok(following) = Recent::read(backups, request, Some(window.until)).await else { return };
 
     for (time, name) in following.borderline().filter(|(_, name)| !world.past.contains_key(name)) {
         left_out.objects.insert(name.clone(), format!("its deletion was backed up just after --until, at {time:.0}"));
@@ -261,10 +255,11 @@ async fn search_after(
     uid: &str,
     revision: i64,
 ) -> Option<(Recent, Deletion)> {
+    let backups = cluster.backups_for(request);
     let names = BTreeSet::from([name.clone()]);
     let read = tokio::try_join!(
-        Recent::read(cluster, request, Some(revision)),
-        deletions::of(cluster, &names, Some(revision))
+        Recent::read(&backups, request, Some(revision)),
+        deletions::of(&backups, &cluster.keyring, &names, Some(revision))
     );
     let Ok((recent, mut logs)) = read else {
         note("the changes after that revision cannot be read, so other deletions are not listed");
@@ -274,18 +269,6 @@ async fn search_after(
     let next = logs.remove(name)?.deletions.into_iter().next()?;
     let is_same_object = next.uid().is_none_or(|deleted| deleted == uid);
     is_same_object.then_some((recent, next))
-}
-
-/// Returns the last deletion of each object that has had this name, oldest first.
-async fn candidates(cluster: &Cluster, name: &Name, mut all: Vec<Deletion>) -> Result<Vec<Deletion>> {
-    if all.len() == 1 {
-        return Ok(all);
-    }
-
-    for deletion in all.iter_mut().filter(|deletion| deletion.object.is_none()) {
-        deletion.object = object_at(cluster, name, deletion.before).await?;
-    }
-    Ok(last_of_each(all))
 }
 
 /// An object that was restored and deleted again is still one object.
@@ -298,20 +281,6 @@ fn last_of_each(all: Vec<Deletion>) -> Vec<Deletion> {
         last.push(deletion);
     }
     last
-}
-
-async fn object_at(cluster: &Cluster, wanted: &Name, revision: i64) -> Result<Option<Object>> {
-    let mut found = None;
-    let mut keep = |moment: Moment, event: Event<'_>| {
-        if let Event::Put { name, stored, .. } = event
-            && name == *wanted
-        {
-            found = Some(Object::decode(&name, moment.revision, stored, &cluster.keyring));
-        }
-        Ok(())
-    };
-    cluster.backups.state(&wanted.key(), revision, &mut keep).await?;
-    Ok(found)
 }
 
 fn ambiguous(message: &str, candidates: &[Deletion], command: impl Fn(&Deletion) -> String) -> anyhow::Error {

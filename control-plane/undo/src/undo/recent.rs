@@ -1,11 +1,10 @@
 //! What the log shows without its values, which is much less to download: names, and when deletions ended.
 
 use super::plan::World;
-use super::{Cluster, LeftOut, Request};
+use super::{LeftOut, Request};
 use crate::Point;
 use crate::backups::{Event, LogQuery, Moment};
-use crate::timeline::causes;
-use crate::{Commands, Name};
+use crate::{Backups, Commands, Name, change};
 use anyhow::Result;
 use jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeSet;
@@ -25,7 +24,7 @@ pub(super) struct Recent {
 }
 
 impl Recent {
-    pub(super) async fn read(cluster: &Cluster, request: &Request, after: Option<i64>) -> Result<Self> {
+    pub(super) async fn read(backups: &Backups, request: &Request, after: Option<i64>) -> Result<Self> {
         let mut recent = Self::default();
         let mut add = |moment: Moment, event: Event<'_>| {
             recent.start.get_or_insert(moment.time);
@@ -35,7 +34,7 @@ impl Recent {
                 recent.mentioned.insert(name.clone());
             }
             if let Event::Delete(name) = event
-                && !causes::is_usually_routine(&name)
+                && !change::is_usually_routine(&name)
             {
                 recent.deletions.push((moment.time, name));
             }
@@ -43,7 +42,7 @@ impl Recent {
         };
 
         let query = LogQuery { after: after.map(Point::Revision), with_notes: after.is_none(), ..LogQuery::default() };
-        cluster.backups.log(query, &mut add).await?;
+        backups.log(query, &mut add).await?;
         Ok(recent)
     }
 

@@ -76,7 +76,7 @@ pub(super) async fn prepare(cluster: &Cluster, world: &World, names: &[&Name]) -
     let Some(first) = names.first() else { return Ok(Dependents::default()) };
 
     let revision = cluster.wait_for_backups(&world.commands).await?.to_string();
-    let command = world.commands.undo(first, &["--revision", &revision, "--replace"]);
+    let command = world.commands.in_epoch(None).undo(first, &["--revision", &revision, "--replace"]);
     note(&format!("the newer objects are backed up; to get one back, run a command such as {command}"));
 
     let storage = observe::storage(cluster).await?;
@@ -127,7 +127,7 @@ impl Dependents {
                 continue;
             };
             for uid in owners {
-                value = cluster.edit(name, &value, |plain| remove_owner(plain, uid))?;
+                value = cluster.keyring.edit(name, &value, |plain| remove_owner(plain, uid))?;
             }
             writes.push(KeyWrite { lease, ..conditional(Operation::Put, name.key(), mod_revision, value) });
         }

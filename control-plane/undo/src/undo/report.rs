@@ -1,23 +1,27 @@
 //! Formats an undo's plan and result.
 
-use super::{Undo, Verdict};
+use super::Undo;
+use super::plan::{self, Verdict};
+use crate::document::FieldChange;
 use crate::{Name, objects};
 use e2d_terminal::output::Table;
 use serde_json::{Value, json};
+use std::collections::BTreeMap;
 
 /// The actions, and their past tenses.
-const ACTIONS: [(&str, &str); 4] =
-    [("restore", "restored"), ("replace", "replaced"), ("rescue", "rescued"), ("revert", "reverted")];
+const ACTIONS: [(&str, &str); 5] = [
+    ("restore", "restored"),
+    ("replace", "replaced"),
+    ("rescue", "rescued"),
+    ("revert", "reverted"),
+    ("remove", "removed"),
+];
+const LEAVE_OUT: &str = "leave out";
 
-impl Undo<'_> {
-    /// Describes the plan, and what to do next if [`Self::run`] has succeeded.
-    pub fn text(&self, is_accepted: bool) -> String {
-        if is_accepted { plan(self) + &conclusion(self, self.request.is_confirmed) } else { plan(self) }
-    }
-
-    pub fn json(&self, is_accepted: bool) -> Value {
-        json(self, self.request.is_confirmed, is_accepted)
-    }
+struct Row<'a> {
+    name: &'a Name,
+    action: &'static str,
+    reason: Option<String>,
 }
 
 fn describe(verdict: &Verdict) -> (&'static str, Option<&str>) {
@@ -27,6 +31,8 @@ fn describe(verdict: &Verdict) -> (&'static str, Option<&str>) {
         Verdict::Replace => ("replace", Some("a newer object has its name")),
         Verdict::Rescue => ("rescue", Some("its deletion has not finished")),
         Verdict::Revert => ("revert", None),
+        Verdict::Remove => ("remove", Some("it was created")),
+        Verdict::Gone => ("gone", None),
         Verdict::Exists => ("exists", None),
         Verdict::Changed => ("exists", Some("it was changed; --revert undoes that")),
         Verdict::Skip(reason) => ("skip", Some(reason)),
@@ -34,96 +40,158 @@ fn describe(verdict: &Verdict) -> (&'static str, Option<&str>) {
     }
 }
 
-fn explain<'a>(undo: &'a Undo<'_>, name: &Name, verdict: &'a Verdict) -> (&'static str, Option<&'a str>) {
-    let (action, reason) = describe(verdict);
-    (action, if *verdict == Verdict::Revert { undo.edited_fields(name) } else { reason })
-}
-
-pub(super) fn has_actions(undo: &Undo<'_>) -> bool {
-    undo.verdicts().values().any(Verdict::is_action)
-}
-
-fn json(undo: &Undo<'_>, is_confirmed: bool, is_accepted: bool) -> Value {
-    let row = |Name { resource, namespace, name }: &Name, (action, reason): (&str, Option<&str>)| json!({"resource": resource, "namespace": namespace, "name": name, "action": action, "reason": reason});
-    let objects: Value =
-        undo.verdicts().iter().map(|(name, verdict)| row(name, explain(undo, name, verdict))).collect();
-    let left_out: Value =
-        undo.left_out.objects.iter().map(|(name, reason)| row(name, ("leave out", Some(reason)))).collect();
-
-    let lifetime = undo.target.as_ref().map(|(_, lifetime)| lifetime);
-    let can_confirm = is_accepted && !is_confirmed && has_actions(undo);
-    json!({
-        "revision": undo.revision(),
-        "uid": lifetime.map(|lifetime| &lifetime.uid),
-        "created": lifetime.map(|lifetime| lifetime.created),
-        "deleted": lifetime.map(|lifetime| lifetime.deleted),
-        "applied": is_confirmed && is_accepted,
-        "objects": objects,
-        "left_out": left_out,
-        "routine": undo.left_out.routine,
-        "warnings": undo.warnings(),
-        "command": can_confirm.then(|| undo.confirmation().trim_matches('`').to_owned()),
-    })
-}
-
-fn plan(undo: &Undo<'_>) -> String {
-    // Objects to write come first, and refused ones last.
-    let mut rows: Vec<_> = undo.verdicts().iter().map(|(name, verdict)| (name, explain(undo, name, verdict))).collect();
-    rows.extend(undo.left_out.objects.iter().map(|(name, reason)| (name, ("leave out", Some(reason.as_str())))));
-    rows.sort_by_key(|(_, (action, _))| (*action == "refuse", !ACTIONS.iter().any(|(one, _)| one == action)));
-
-    let mut lines = Vec::new();
-    if !rows.is_empty() {
-        let mut table = Table::new(&["ACTION", "OBJECT", "REASON"]);
-        for (name, (action, reason)) in rows {
-            table.row([action.into(), name.to_string(), reason.unwrap_or_default().into()]);
+impl Undo<'_> {
+    /// Describes the plan, and what to do next. `has_succeeded` is the outcome of [`Self::run`].
+    pub fn text(&self, has_succeeded: bool) -> String {
+        let mut lines = vec![self.table(), self.reverted_values()];
+        if let Some((name, lifetime)) = &self.target {
+            lines.push(format!("{name}: {lifetime}\n"));
         }
-        lines.push(table.text());
+        lines.extend(counts("deletions", &self.left_out.routine_deletions));
+        lines.extend(counts("creations and edits", &self.left_out.routine_writes));
+        lines.extend(self.warnings().iter().map(|warning| format!("Warning: {warning}.\n")));
+
+        if has_succeeded {
+            lines.extend(self.suggestions());
+            lines.extend(self.conclusion());
+        }
+        lines.extend(self.take_back_command().map(|command| format!("To take this back, run {command}\n")));
+        lines.concat()
     }
 
-    if let Some((name, lifetime)) = &undo.target {
-        lines.push(format!("{name}: {lifetime}\n"));
-    }
-    if !undo.left_out.routine.is_empty() {
-        let counts: Vec<String> =
-            undo.left_out.routine.iter().map(|(resource, count)| format!("{resource} ({count})")).collect();
-        lines.push(format!("Routine deletions are left out: {}.\n", counts.join(", ")));
-    }
-    lines.extend(undo.warnings().iter().map(|warning| format!("Warning: {warning}.\n")));
-    lines.concat()
-}
+    pub fn json(&self, has_succeeded: bool) -> Value {
+        let item = |Row { name, action, reason }: Row<'_>| {
+            let mut item = json!(name);
+            item["action"] = action.into();
+            item["reason"] = reason.into();
+            if self.plan.reverts.contains(name) {
+                item["fields"] = json!(self.reverted_fields(name).collect::<Vec<_>>());
+            }
+            item
+        };
+        let unquoted = |command: String| command.trim_matches('`').to_owned();
 
-fn conclusion(undo: &Undo<'_>, is_applied: bool) -> String {
-    let mut lines = Vec::new();
-    if let Some(command) = undo.revert_command() {
-        lines.push(format!("To revert the changed objects too, run {command}\n"));
-    }
-    if let Some(command) = &undo.left_out.command {
-        lines.push(format!("To include the other deletions, run {command}\n"));
+        let lifetime = self.target.as_ref().map(|(_, lifetime)| lifetime);
+        let can_confirm = has_succeeded && !self.request.is_confirmed && self.plan.actions().next().is_some();
+        json!({
+            "revision": self.range.start(),
+            "uid": lifetime.map(|lifetime| &lifetime.uid),
+            "created": lifetime.map(|lifetime| lifetime.created),
+            "deleted": lifetime.map(|lifetime| lifetime.deleted),
+            "applied": self.request.is_confirmed && has_succeeded,
+            "objects": self.planned_rows().map(item).collect::<Value>(),
+            "left_out": self.left_out_rows().map(item).collect::<Value>(),
+            "routine": self.left_out.routine_deletions,
+            "routine_writes": self.left_out.routine_writes,
+            "warnings": self.warnings(),
+            "command": can_confirm.then(|| unquoted(self.confirmation())),
+            "take_back": self.take_back_command().map(unquoted),
+        })
     }
 
-    let count = |action: &str| undo.verdicts().values().filter(|verdict| describe(verdict).0 == action).count();
-    let taken = ACTIONS.into_iter().filter(|(action, _)| count(action) > 0);
-    let taken: Vec<String> = taken
-        .map(|(action, done)| format!("{} {}", if is_applied { done } else { action }, objects(count(action))))
-        .collect();
-    let mut summary = format!("{} from {}", taken.join(", "), undo.origin());
-    let omissions =
-        format!("{} skipped, {} refused, {} left out", count("skip"), count("refuse"), undo.left_out.objects.len());
-    let bypasses_admission = undo.verdicts().values().any(|verdict| verdict.is_action() && *verdict != Verdict::Revert);
+    fn planned_rows(&self) -> impl Iterator<Item = Row<'_>> {
+        self.plan.rows().map(|(name, verdict)| {
+            let (action, reason) = describe(verdict);
+            let reason = match verdict {
+                Verdict::Revert => Some(plan::list_fields(self.reverted_fields(name).map(|field| &field.path))),
+                Verdict::Restore => self.world.remarks.get(name).cloned(),
+                _ => reason.map(Into::into),
+            };
+            Row { name, action, reason }
+        })
+    }
 
-    if taken.is_empty() {
-        lines.push(format!("There is nothing to restore from {} ({omissions}).\n", undo.origin()));
-    } else if is_applied {
-        summary[..1].make_ascii_uppercase();
-        let manner = if bypasses_admission { ", bypassing admission" } else { "" };
-        lines.push(format!("{summary}{manner} ({omissions}).\n"));
-    } else {
-        lines.push(format!("This would {summary} ({omissions}).\n"));
+    fn left_out_rows(&self) -> impl Iterator<Item = Row<'_>> {
+        self.left_out.objects.iter().map(|(name, reason)| Row { name, action: LEAVE_OUT, reason: Some(reason.clone()) })
+    }
+
+    fn reverted_fields(&self, name: &Name) -> impl Iterator<Item = &FieldChange> {
+        self.world.edits.get(name).into_iter().flat_map(|edit| &edit.changes).filter(|field| !field.is_copy())
+    }
+
+    fn warnings(&self) -> Vec<String> {
+        self.caveat.iter().cloned().chain(plan::warnings(&self.world, &self.plan)).collect()
+    }
+
+    /// Objects to write come first, and refused ones last.
+    fn table(&self) -> String {
+        let mut rows: Vec<Row<'_>> = self.planned_rows().chain(self.left_out_rows()).collect();
+        if rows.is_empty() {
+            return String::new();
+        }
+        rows.sort_by_key(|row| (row.action == "refuse", !ACTIONS.iter().any(|(action, _)| *action == row.action)));
+
+        let mut table = Table::new(&["ACTION", "OBJECT", "REASON"]);
+        for Row { name, action, reason } in rows {
+            table.row([action.into(), name.to_string(), reason.unwrap_or_default()]);
+        }
+        table.text()
+    }
+
+    fn reverted_values(&self) -> String {
+        let paragraphs = self.plan.reverts.iter().map(|name| {
+            let fields: String = self.reverted_fields(name).map(FieldChange::brief).collect();
+            format!("Fields of {name}:\n{fields}")
+        });
+        paragraphs.collect()
+    }
+
+    /// Returns the commands that undo more.
+    fn suggestions(&self) -> Vec<String> {
+        let with_flag = |flag| self.request.preview(self.range, &[flag]);
+        let mut lines = Vec::new();
+
+        if self.plan.verdicts.values().any(|verdict| *verdict == Verdict::Changed) {
+            lines.push(format!("To revert the changed objects too, run {}\n", with_flag("--revert")));
+        }
+        if self.left_out.has_creations {
+            lines.push(format!("To remove the created objects too, run {}\n", with_flag("--delete-created")));
+        }
+        if let Some(command) = &self.left_out.command {
+            lines.push(format!("To include the changes that are not selected, run {command}\n"));
+        }
+        lines
+    }
+
+    fn conclusion(&self) -> Vec<String> {
+        let is_applied = self.request.is_confirmed;
+        let count = |action: &str| self.plan.rows().filter(|(_, verdict)| describe(verdict).0 == action).count();
+        let omissions =
+            format!("{} skipped, {} refused, {} left out", count("skip"), count("refuse"), self.left_out.objects.len());
+
+        let epoch = self.request.commands.epoch.as_ref().map(|epoch| format!(" of epoch {epoch}")).unwrap_or_default();
+        let origin = match self.request.take_back {
+            Some(window) => super::Range::Window(window).to_string(),
+            None => format!("{}{epoch}", self.range),
+        };
+
+        let taken = ACTIONS.into_iter().filter(|(action, _)| count(action) > 0);
+        let taken: Vec<String> = taken
+            .map(|(action, done)| format!("{} {}", if is_applied { done } else { action }, objects(count(action))))
+            .collect();
+        if taken.is_empty() {
+            return vec![format!("There is nothing to restore from {origin} ({omissions}).\n")];
+        }
+
+        let mut summary = format!("{} from {origin}", taken.join(", "));
+        let bypasses_admission =
+            self.plan.verdicts.values().any(|verdict| verdict.is_write() || *verdict == Verdict::Rescue);
+        if is_applied {
+            summary[..1].make_ascii_uppercase();
+            let manner = if bypasses_admission { ", bypassing admission" } else { "" };
+            return vec![format!("{summary}{manner} ({omissions}).\n")];
+        }
+
+        let mut lines = vec![format!("This would {summary} ({omissions}).\n")];
         if bypasses_admission {
             lines.push("Writing to etcd bypasses admission: webhooks, policies and quotas do not apply.\n".into());
         }
-        lines.push(format!("Nothing was changed. To apply this plan, run {}\n", undo.confirmation()));
+        lines.push(format!("Nothing was changed. To apply this plan, run {}\n", self.confirmation()));
+        lines
     }
-    lines.concat()
+}
+
+fn counts(what: &str, by_resource: &BTreeMap<String, usize>) -> Option<String> {
+    let counts: Vec<String> = by_resource.iter().map(|(resource, count)| format!("{resource} ({count})")).collect();
+    (!counts.is_empty()).then(|| format!("Routine {what} are left out: {}.\n", counts.join(", ")))
 }

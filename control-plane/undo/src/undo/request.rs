@@ -3,7 +3,7 @@
 use super::{Pin, refused};
 use crate::Point;
 use crate::name::{CLAIMS, VOLUMES};
-use crate::{Commands, Filter, Name, Pattern, Window};
+use crate::{Backups, Commands, Filter, Name, Pattern, Window};
 use anyhow::Result;
 use std::collections::BTreeSet;
 use std::fmt;
@@ -15,6 +15,10 @@ pub struct Request {
     pub(crate) options: Options,
     /// The volumes whose disks the operator has confirmed to exist.
     pub(crate) existing_disks: Vec<String>,
+    /// The field managers whose edits stay.
+    pub(crate) ignored_managers: Vec<String>,
+    /// The revisions that this undo has written. If they are given, their changes are undone instead.
+    pub(crate) take_back: Option<Window>,
     pub(crate) pin: Option<Pin>,
     /// Whether the operator has allowed changes.
     pub(crate) is_confirmed: bool,
@@ -25,6 +29,8 @@ pub struct Request {
 #[expect(clippy::struct_excessive_bools, reason = "independent flags")]
 pub(crate) struct Options {
     pub(crate) revert: bool,
+    pub(crate) delete_created: bool,
+    pub(crate) orphan: bool,
     pub(crate) replace: bool,
     pub(crate) skip_refused: bool,
     pub(crate) empty_volumes: bool,
@@ -76,19 +82,61 @@ impl Request {
         Self { filter, is_confirmed: true, ..Self::default() }
     }
 
+    pub(super) fn in_epoch(&self, backups: &Backups) -> Self {
+        Self { commands: self.commands.in_epoch(backups.epoch.clone()), ..self.clone() }
+    }
+
+    /// Returns the request that undoes what this one has written to its objects.
+    pub(super) fn inverse(&self, objects: BTreeSet<Name>, written: Window) -> Self {
+        Self {
+            filter: Filter { undone: Some(objects), ..Filter::default() },
+            when: When::Revisions(written),
+            options: Options { revert: true, delete_created: true, orphan: false, ..self.options },
+            take_back: None,
+            commands: self.commands.in_epoch(None),
+            ..self.clone()
+        }
+    }
+
+    /// Returns the command that previews this request for all objects.
+    pub(super) fn without_filter(&self, window: Window) -> String {
+        let options = Options { orphan: false, ..self.options };
+        Self { filter: Filter::default(), options, ..self.clone() }.preview(Range::Window(window), &[])
+    }
+
+    /// Returns the command that previews this request with more names, if one command can have them all.
+    pub(super) fn with_names(&self, names: &BTreeSet<Name>, range: Option<Range>) -> Option<String> {
+        let is_in_scope = |name: &Name| name.namespace.is_none() || name.namespace == self.filter.namespace;
+        let needs_range = self.options.revert || self.options.delete_created || self.take_back.is_some();
+        if !self.filter.has_names() || !names.iter().all(is_in_scope) || (needs_range && range.is_none()) {
+            return None;
+        }
+
+        let mut request = self.clone();
+        request.filter.patterns.extend(names.iter().filter_map(|name| name.argument().parse().ok()));
+        Some(request.command(range, &[]))
+    }
+
     /// Returns this request as a command without `--yes` that selects the same objects whatever happens meanwhile.
     pub(super) fn preview(&self, range: Range, extra_flags: &[&str]) -> String {
+        self.command(Some(range), extra_flags)
+    }
+
+    fn command(&self, range: Option<Range>, extra_flags: &[&str]) -> String {
         let mut arguments = self.filter.arguments();
-        arguments.extend(match range {
-            Range::At(revision) => ["--revision".into(), revision.to_string()],
-            Range::Window(window) => window.arguments(),
-        });
+        match range {
+            Some(Range::At(revision)) => arguments.extend(["--revision".into(), revision.to_string()]),
+            Some(Range::Window(window)) => arguments.extend(window.arguments()),
+            None => {}
+        }
         for volume in &self.existing_disks {
             arguments.extend(["--disk-exists".into(), volume.clone()]);
         }
 
         let switches = [
             ("--revert", self.options.revert),
+            ("--delete-created", self.options.delete_created),
+            ("--orphan", self.options.orphan),
             ("--replace", self.options.replace),
             ("--skip-refused", self.options.skip_refused),
             ("--empty-volumes", self.options.empty_volumes),
@@ -97,6 +145,12 @@ impl Request {
             if is_set {
                 arguments.push(flag.into());
             }
+        }
+        for manager in &self.ignored_managers {
+            arguments.extend(["--ignore-manager".into(), manager.clone()]);
+        }
+        if let Some(written) = self.take_back {
+            arguments.extend(["--take-back".into(), written.to_string()]);
         }
         self.commands.control_plane("undo", &arguments, extra_flags)
     }
@@ -135,6 +189,11 @@ impl Request {
     pub(super) fn find<'a>(&self, names: impl Iterator<Item = &'a Name>, missing: &str) -> Result<BTreeSet<Name>> {
         let candidates: Vec<&Name> = names.filter(|name| self.mentions(name)).collect();
         self.filter.patterns.iter().map(|pattern| self.find_one(pattern, &candidates, missing)).collect()
+    }
+
+    /// Returns whether one of the request's names is not among these, in any namespace.
+    pub(super) fn has_unknown_name(&self, names: &BTreeSet<Name>) -> bool {
+        self.filter.patterns.iter().any(|pattern| !names.iter().any(|name| pattern.matches(name)))
     }
 
     /// Returns whether the request names the object, in any namespace.

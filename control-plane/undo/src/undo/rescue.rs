@@ -41,7 +41,7 @@ async fn rescue(cluster: &Cluster, name: &Name, planned: &Object) -> Result<()> 
             break;
         }
 
-        let value = cluster.edit(name, &stored.value, clear_deletion)?;
+        let value = cluster.keyring.edit(name, &stored.value, clear_deletion)?;
         let conflicts =
             cluster.etcd.write(vec![conditional(Operation::Put, name.key(), stored.mod_revision, value)]).await?;
         if conflicts.is_empty() {

@@ -3,13 +3,13 @@
 //! `kubectl delete pv,pvc,statefulset` deletes in that order, and a claim or volume that is in use can be terminating
 //! for longer than the backups reach. Each is therefore taken from its last stored value, without the deletion.
 
+use super::Lifetime;
 use super::deletions::{self, Deletion};
-use super::past::Values;
 use super::plan::{World, is_rescuable};
-use super::{Cluster, Lifetime};
-use crate::Name;
+use super::values::Values;
 use crate::edit::{clear_deletion, retain_volume};
 use crate::object::{ClaimTemplates, Details, Object, is_released};
+use crate::{Backups, Name};
 use anyhow::Result;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,7 +21,7 @@ type Earlier = BTreeMap<Name, Deletion>;
 ///
 /// `volumes` has the unselected volumes of that revision.
 pub(super) async fn complete(
-    cluster: &Cluster,
+    backups: &Backups,
     revision: i64,
     volumes: &BTreeMap<Name, Object>,
     world: &mut World,
@@ -31,7 +31,7 @@ pub(super) async fn complete(
     let mut earlier_deletions = Earlier::new();
     let has_claim_templates = stateful_sets(world).any(|(.., templates)| !templates.names.is_empty());
     if has_claim_templates {
-        for (name, history) in deletions::of_storage(cluster).await? {
+        for (name, history) in deletions::of_storage(backups, &values.keyring).await? {
             if let Some(last) = history.deletions.into_iter().rfind(|deletion| deletion.before < revision) {
                 earlier_deletions.insert(name, last);
             }
@@ -40,49 +40,56 @@ pub(super) async fn complete(
 
     // A named object may have been terminating for longer than the backups reach.
     for target in world.targets.clone().iter().filter(|target| is_rescuable(target)) {
-        include_as_undeleted(cluster, target, None, world, values)?;
+        include_as_undeleted(target, None, world, values)?;
     }
     for claim in needed_claims(world, &earlier_deletions) {
         if let Some(deletion) = earlier_deletions.get(&claim) {
             report_replacement(world, &claim, deletion);
         }
-        include_as_undeleted(cluster, &claim, earlier_deletions.get(&claim), world, values)?;
+        include_as_undeleted(&claim, earlier_deletions.get(&claim), world, values)?;
     }
     // This comes after the claims, because those that were just added need their volumes too.
     for volume in needed_volumes(world) {
         if let Some(object) = volumes.get(&volume) {
             world.past.insert(volume.clone(), object.clone());
         }
-        include_as_undeleted(cluster, &volume, earlier_deletions.get(&volume), world, values)?;
+        include_as_undeleted(&volume, earlier_deletions.get(&volume), world, values)?;
     }
 
     // Set Released volumes to Retain, or their disks would be deleted as soon as they are restored.
-    retain_released(cluster, world, values)
+    retain_released(world, values)
 }
 
 /// A provisioner would delete the disk of a released volume before its claim could bind it again.
-fn retain_released(cluster: &Cluster, world: &mut World, values: &mut Values) -> Result<()> {
+fn retain_released(world: &mut World, values: &mut Values) -> Result<()> {
     for (name, object) in &mut world.past {
         let Details::Volume { is_retained, .. } = &mut object.details else { continue };
-        let stored = values.get(name)?;
-        if is_released(&cluster.keyring.decrypt(name, &stored)?) {
-            values.insert(name, &cluster.edit(name, &stored, retain_volume)?)?;
+        if is_released(&values.plain(name)?) {
+            values.edit(name, retain_volume)?;
             *is_retained = true;
         }
     }
     Ok(())
 }
 
+/// Returns the sets that the undo restores, or whose revert adds replicas.
 fn stateful_sets(world: &World) -> impl Iterator<Item = (&Name, &Object, &ClaimTemplates)> {
-    world.past.iter().filter(|(name, _)| !world.only_edited.contains(name)).filter_map(|(name, object)| {
-        match &object.details {
-            Details::StatefulSet(templates) if !object.is_terminating => Some((name, object, templates)),
-            _ => None,
-        }
+    world.past.iter().filter_map(|(name, object)| {
+        let Details::StatefulSet(templates) = &object.details else { return None };
+
+        let starts_replicas = templates.ordinals.clone().any(|ordinal| !keeps_running(world, name, ordinal));
+        let is_restored = !world.only_edited.contains(name);
+        (!object.is_terminating && (is_restored || starts_replicas)).then_some((name, object, templates))
     })
 }
 
-/// Returns the claims that the restored `StatefulSets` would replace with empty ones.
+/// Returns whether a replica has its claims whatever the undo does.
+fn keeps_running(world: &World, set: &Name, ordinal: u64) -> bool {
+    let is_running = world.running_ordinals.get(set).is_none_or(|running| running.contains(&ordinal));
+    world.only_edited.contains(set) && is_running
+}
+
+/// Returns the claims that the restored and reverted `StatefulSets` would replace with empty ones.
 fn needed_claims(world: &World, earlier: &Earlier) -> BTreeSet<Name> {
     let mut needed = BTreeSet::new();
     for (set, object, templates) in stateful_sets(world) {
@@ -92,7 +99,7 @@ fn needed_claims(world: &World, earlier: &Earlier) -> BTreeSet<Name> {
 
         for claim in world.past.keys().chain(deleted_in_its_lifetime) {
             let Some(ordinal) = templates.ordinal(set, claim) else { continue };
-            if is_stopped || templates.ordinals.contains(&ordinal) {
+            if is_stopped || (templates.ordinals.contains(&ordinal) && !keeps_running(world, set, ordinal)) {
                 needed.insert(claim.clone());
             }
         }
@@ -123,7 +130,6 @@ fn report_replacement(world: &World, claim: &Name, deletion: &Deletion) {
 
 /// Selects an object as it was before its deletion.
 fn include_as_undeleted(
-    cluster: &Cluster,
     name: &Name,
     deletion: Option<&Deletion>,
     world: &mut World,
@@ -143,7 +149,7 @@ fn include_as_undeleted(
     if let Some(object) = world.past.get_mut(name)
         && object.is_terminating
     {
-        values.insert(name, &cluster.edit(name, &values.get(name)?, clear_deletion)?)?;
+        values.edit(name, clear_deletion)?;
         object.is_terminating = false;
     }
     Ok(())

@@ -1,8 +1,8 @@
 //! Holds back a webhook that would reject all Pods, including those of its own server, until that server is ready.
 
 use super::Cluster;
-use super::past::Values;
 use super::plan::{Plan, Verdict, World};
+use super::values::Values;
 use crate::Name;
 use crate::e2d_api::StoredKey;
 use anyhow::Result;
@@ -17,10 +17,10 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 pub(super) type Held = BTreeMap<Name, BTreeSet<Name>>;
 
 /// An operator who names only the configuration gets it at once.
-pub(super) fn held(cluster: &Cluster, values: &Values, world: &World, plan: &Plan) -> Result<Held> {
+pub(super) fn held(values: &Values, world: &World, plan: &Plan) -> Result<Held> {
     let mut held = Held::new();
     for name in plan.names(&Verdict::Restore).filter(|name| name.resource.ends_with("webhookconfigurations")) {
-        let configuration = cluster.document(name, &values.get(name)?)?;
+        let configuration = values.document(name)?;
         let services: BTreeSet<Name> = items(&configuration["webhooks"]).filter_map(gatekeeper).collect();
 
         let is_forced = world.targets.iter().eq([name]);

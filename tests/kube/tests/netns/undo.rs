@@ -28,7 +28,7 @@ impl Shop {
     /// owner waits about 25 seconds for the garbage collector.
     fn empty(test: &str, controllers: u8) -> Result<Self> {
         let laptop = Laptop::new(test)?;
-        let flags = json!({"kube-api-qps": 500, "kube-api-burst": 500});
+        let flags = json!({"kube-api-qps": 500, "kube-api-burst": 500, "horizontal-pod-autoscaler-sync-period": "1s"});
         laptop.up_with_components(controllers, &json!({"controller_manager": {"flags": flags}}))?;
         Ok(Self(laptop))
     }
@@ -125,10 +125,11 @@ pub(crate) fn a_secret_comes_back(laptop: &Laptop, name: &str) -> Result<()> {
 
 /// Neither object is an owner, so the undo does not wait for the garbage collector.
 fn a_window_is_undone(laptop: &Laptop) -> Result<()> {
-    let since = jiff::Timestamp::now();
     for name in ["edited", "deleted"] {
         laptop.kubectl(&["create", "configmap", name, "--from-literal=mode=right"])?;
     }
+    let since = scenarios::mark(laptop)?;
+
     laptop.kubectl(&["patch", "configmap/edited", "--patch", r#"{"data": {"mode": "wrong"}}"#])?;
     laptop.kubectl(&["delete", "configmap/deleted"])?;
 

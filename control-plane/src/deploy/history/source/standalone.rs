@@ -13,6 +13,8 @@ use std::collections::BTreeMap;
 const CONFIG: &str = "E2D_CONFIG";
 const DATA_DIR: &str = "E2D_DATA_DIR";
 const SNAPSHOT_URL: &str = "E2D_SNAPSHOT_URL";
+/// Where the Helm chart mounts the API server's file, if it has one.
+const PLUGIN_ENCRYPTION_CONFIG: &str = "/etc/e2d-undo/encryption.yaml";
 const DEFAULT_DATA_DIR: &str = "data";
 const FIND_SETTINGS: &str = "run as root on a machine with e2d, and pass its settings with --e2d-config or \
     --e2d-data-dir; to find them, run `systemctl cat e2d`";
@@ -36,7 +38,7 @@ pub(crate) struct Settings {
     /// Backup store [default: that of e2d]
     #[arg(long, value_name = "URL")]
     snapshot_url: Option<String>,
-    /// Earlier epoch of an agent's backups, for `history` and `browse` [default: the latest]
+    /// Epoch of an agent's backups [default: the latest; `undo` and a summary also search earlier ones]
     #[arg(long, value_name = "EPOCH")]
     epoch: Option<String>,
     /// File that the API server gets as --encryption-provider-config
@@ -45,11 +47,21 @@ pub(crate) struct Settings {
     /// Prefix of the API server's keys in etcd [default: /registry]
     #[arg(long, value_name = "PREFIX", value_parser = parse_prefix)]
     etcd_prefix: Option<String>,
+    /// Run for `kubectl e2d`, in the agent's Pod
+    #[arg(long, hide = true)]
+    plugin: bool,
+    /// A word of the kubectl flags that the operator gave the plugin, for suggested commands; repeatable
+    #[arg(long, hide = true, requires = "plugin", allow_hyphen_values = true)]
+    plugin_flag: Vec<String>,
 }
 
 impl Settings {
     pub(crate) fn is_given(&self) -> bool {
-        self.epoch.is_some() || !self.flags().is_empty()
+        self.plugin || self.epoch.is_some() || !self.flags().is_empty()
+    }
+
+    pub(crate) fn is_plugin(&self) -> bool {
+        self.plugin
     }
 
     pub(crate) fn earlier_epoch(&self) -> Option<String> {
@@ -69,6 +81,10 @@ impl Settings {
     }
 
     pub(crate) fn kubectl_flags(&self) -> Vec<String> {
+        if self.plugin {
+            return self.plugin_flag.clone();
+        }
+
         given_flags(&[
             ("--kubeconfig", self.kubeconfig.as_deref().map(Utf8Path::as_str)),
             ("--context", self.context.as_deref()),
@@ -135,8 +151,10 @@ impl Standalone {
         let is_own_cluster = !selects_e2d && controller::is_controller();
         let environment = if is_own_cluster { controller::e2d_environment()? } else { given };
 
+        let mounted = Utf8Path::new(PLUGIN_ENCRYPTION_CONFIG);
         let keyring = match &settings.encryption_config {
             Some(path) => encryption::load(path, settings.prefix())?,
+            None if settings.plugin && mounted.exists() => encryption::load(mounted, settings.prefix())?,
             None if is_own_cluster => {
                 encryption::load(Utf8Path::new(controller::ENCRYPTION_CONFIG), settings.prefix())?
             }
@@ -150,12 +168,6 @@ impl Standalone {
     }
 
     pub(super) async fn connect(&self) -> Result<E2dCli> {
-        if self.settings.epoch.as_ref().is_some_and(|epoch| epoch != "latest") {
-            let message = "undo works only in the latest epoch, whose revisions are those of the running etcd";
-            let hint = "omit --epoch, or copy the objects out of `control-plane browse` with that --epoch";
-            return Err(invalid_settings(message.to_owned(), hint));
-        }
-
         let e2d = self.e2d()?.with_data_dir(&self.data_dir()?);
         let socket = e2d.socket()?;
         match e2d_etcd::socket::connect(&socket).await {

@@ -3,7 +3,8 @@
 use super::{Verdict, Verdicts, World, is_rescuable, is_workload};
 use crate::Name;
 use crate::object::{ClaimTemplates, Details};
-use crate::undo::operators::{ALL_GROUPS, Power};
+use crate::undo::operators::{ALL_GROUPS, UpdatePermission};
+use std::collections::BTreeSet;
 
 impl World {
     /// Checks that an object that is to be restored will have what it needs, given the `verdicts` so far: its
@@ -15,7 +16,7 @@ impl World {
             return Some(Verdict::Refuse(reason));
         }
         if verdicts[name] == Verdict::Revert {
-            return None;
+            return self.claim_without_data(name, verdicts).map(starts_without);
         }
 
         let object = &self.past[name];
@@ -26,10 +27,7 @@ impl World {
                 Verdict::Refuse(format!("{dependency} is still terminating"))
             }
             (Some(_), _) => Verdict::Refuse(format!("it needs {dependency}, which is refused")),
-            (None, _) => Verdict::Refuse(format!(
-                "{dependency} was deleted too; undo that first: {}",
-                self.commands.undo(dependency, &[])
-            )),
+            (None, _) => Verdict::Refuse(format!("it needs {dependency}, which was deleted too")),
         };
 
         // An object is skipped with its owners. `owners_of` omits those that were already gone at the past revision, so
@@ -39,7 +37,7 @@ impl World {
         if is_owned && self.owners_of(object).all(is_skipped) {
             return Some(match self.owners_of(object).next() {
                 Some(owner) => verdict_without(owner),
-                None => Verdict::Skip("its owner was already deleted".into()),
+                None => Verdict::Skip(self.explain_absent_owner(name)),
             });
         }
 
@@ -78,10 +76,7 @@ impl World {
                     Some(_) => Some(Verdict::Skip(format!("{claim} no longer uses it"))),
                 }
             }
-            Details::StatefulSet(templates) => {
-                let claim = self.missing_claim(name, templates, verdicts)?;
-                Some(Verdict::Refuse(format!("it would start without the data of {claim}, which is not restored")))
-            }
+            Details::StatefulSet(templates) => self.missing_claim(name, templates, verdicts).map(starts_without),
             Details::BoundClaim { volume } if matches!(verdicts[name], Verdict::Restore | Verdict::Replace) => {
                 self.binding_problem(&object.uid, volume, verdicts).map(Verdict::Refuse)
             }
@@ -89,16 +84,61 @@ impl World {
         }
     }
 
+    fn explain_absent_owner(&self, name: &Name) -> String {
+        let object = &self.past[name];
+        let Some(owner) = object.owner.as_ref().filter(|_| self.targets.contains(name)) else {
+            return "its owner was already deleted".into();
+        };
+
+        let owner = name.sibling(&owner.kind.to_lowercase(), &owner.name);
+        let revision = object.revision.max(self.start).to_string();
+        format!(
+            "its owner {owner} was already deleted; to restore both, run {}; to restore it alone, {}",
+            self.commands.undo(&owner, &[]),
+            self.commands.undo(name, &["--revision", &revision, "--orphan"])
+        )
+    }
+
+    /// Returns the namespaces, CRDs and owners that refused objects need, and that were deleted without being selected.
+    pub(super) fn missing_dependencies(&self, verdicts: &Verdicts) -> BTreeSet<Name> {
+        let is_missing = |name: &Name| !self.live.contains_key(name) && !verdicts.contains_key(name);
+        let mut missing = BTreeSet::new();
+
+        for (name, _) in verdicts.iter().filter(|(_, verdict)| matches!(verdict, Verdict::Refuse(_))) {
+            missing.extend(name.containers().filter(is_missing));
+
+            let owners: Vec<&Name> = self.owners_of(&self.past[name]).collect();
+            if let Some(owner) = owners.first().filter(|_| owners.iter().all(|owner| is_missing(owner))) {
+                // The undo of a namespace or CRD restores its contents.
+                let containers: Vec<Name> = owner.containers().filter(is_missing).collect();
+                missing.extend(if containers.is_empty() { vec![(*owner).clone()] } else { containers });
+            }
+        }
+        missing
+    }
+
+    /// Returns a claim whose replica a revert would start without its data.
+    fn claim_without_data(&self, set: &Name, verdicts: &Verdicts) -> Option<&Name> {
+        let Details::StatefulSet(reverted) = &self.edits.get(set)?.result else { return None };
+        let Details::StatefulSet(live) = &self.live[set].details else { return None };
+
+        let is_returning = |claim: &&Name| reverted.is_in_use(set, claim) && !live.is_in_use(set, claim);
+        self.past.keys().filter(is_returning).find(|claim| {
+            matches!(verdicts[*claim], Verdict::Refuse(_)) || self.object_after_undo(claim, verdicts).is_none()
+        })
+    }
+
     /// Says which custom resource an operator could finalize if this object returned.
     fn would_finalize(&self, name: &Name, verdicts: &Verdicts) -> Option<String> {
         let may_finalize = |marked: &&Name| {
             let (_, group) = marked.resource.split_once('.').unwrap_or_default();
-            let covers = |(granted, namespace): &Power| {
-                (granted == group || granted == ALL_GROUPS) && (namespace.is_none() || *namespace == marked.namespace)
+            let covers = |UpdatePermission { api_group, namespace }: &UpdatePermission| {
+                let has_group = api_group == group || api_group == ALL_GROUPS;
+                has_group && (namespace.is_none() || *namespace == marked.namespace)
             };
             // RBAC is not the only way to authorize an operator.
             let is_same_mistake = is_workload(name) && self.past.contains_key(marked);
-            is_same_mistake || self.powers.get(name).into_iter().flatten().any(covers)
+            is_same_mistake || self.permissions.get(name).into_iter().flatten().any(covers)
         };
 
         let marked =
@@ -156,8 +196,14 @@ impl World {
                      and then check that the disk still exists"
                 ))
             }
-            (Some(Verdict::Restore | Verdict::Rescue | Verdict::Exists | Verdict::Changed), _) => None,
+            (Some(Verdict::Restore | Verdict::Rescue | Verdict::Revert | Verdict::Exists | Verdict::Changed), _) => {
+                None
+            }
             _ => Some(format!("it needs {volume}, which cannot be restored")),
         }
     }
+}
+
+fn starts_without(claim: &Name) -> Verdict {
+    Verdict::Refuse(format!("it would start without the data of {claim}, which is not restored"))
 }

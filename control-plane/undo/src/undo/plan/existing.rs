@@ -37,20 +37,25 @@ impl World {
     }
 
     pub(super) fn judge_existing(&self, name: &Name, past: &Object, live: &Object) -> Verdict {
+        // The StatefulSet controller would hand the claim to that Pod again.
+        if live.is_claim_of_replica(name) {
+            return Verdict::Refuse("a scale-down is deleting it with its Pod; wait until it is gone".into());
+        }
         if live.is_terminating {
             if live.uid == past.uid && self.can_rescue(name, live) {
-                return Verdict::Rescue;
+                let edit = self.judge_edit(name);
+                return if matches!(edit, Verdict::Refuse(_)) { edit } else { Verdict::Rescue };
             }
             let command = self.commands.kubectl("describe", name, &[]);
             return Verdict::Refuse(format!("it is still terminating; wait until it is gone, or see {command}"));
         }
 
         match past.problem.as_ref().or(live.problem.as_ref()) {
-            _ if live.revision == past.revision => Verdict::Exists,
+            _ if self.is_unchanged(name) => Verdict::Exists,
             Some(problem) if self.options.revert || self.options.replace => Verdict::Refuse(problem.clone()),
             // Without both UIDs, it is unknown whether this is the same object.
             Some(problem) => Verdict::Skip(format!("an object with its name exists, and {problem}")),
-            None if live.uid == past.uid => self.edits.get(name).cloned().unwrap_or(Verdict::Exists),
+            None if live.uid == past.uid => self.judge_edit(name),
             None => self.judge_recreated(name, past),
         }
     }
@@ -87,13 +92,13 @@ impl World {
                 conflict("--replace overwrites it and retains its volume, and --empty-volumes keeps it")
             }
             _ if !replace => conflict("--replace overwrites it"),
-            _ if self.edits.contains_key(name) => self.edits[name].clone(),
             _ if past.details == Details::UnfinishedJob && !self.targets.contains(name) => {
                 Verdict::Skip("it had not finished, and a newer Job has its name".into())
             }
             _ => {
-                let problem =
-                    self.claim_users.get(name).cloned().or_else(|| self.unavailable_resource(name, &past.details));
+                let problem = (self.claim_users.get(name).cloned())
+                    .or_else(|| self.would_delete_claims(name, &past.details))
+                    .or_else(|| self.unavailable_resource(name, &past.details));
                 problem.map_or(Verdict::Replace, Verdict::Refuse)
             }
         }

@@ -1,4 +1,4 @@
-//! Orders an undo's writes, so that no controller sees an object before what it needs.
+//! Orders an undo's restores, reverts and removals, so that no controller sees an object before what it needs.
 //!
 //! An object is grouped with those that a controller would otherwise recreate with new UIDs: its dependents, or a
 //! namespace's default objects.
@@ -10,8 +10,41 @@ use crate::object::Details;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(in super::super) enum Step {
+    /// Writes past objects to etcd, in one transaction if they fit.
+    Write(Vec<Name>),
+    Revert(Name),
+    Remove(Name),
+}
+
+impl Step {
+    pub(in super::super) fn names(&self) -> &[Name] {
+        match self {
+            Self::Write(names) => names,
+            Self::Revert(name) | Self::Remove(name) => std::slice::from_ref(name),
+        }
+    }
+
+    pub(in super::super) fn written(&self) -> Option<&[Name]> {
+        matches!(self, Self::Write(_)).then(|| self.names())
+    }
+}
+
+/// Removals come last, and in the reverse order, because what they remove may be in use until then.
+pub(super) fn steps(world: &World, verdicts: &Verdicts, reverts: &BTreeSet<Name>, removals: &Verdicts) -> Vec<Step> {
+    let repairs = groups(world, verdicts, reverts).into_iter().map(|group| match &group[..] {
+        [only] if reverts.contains(only) => Step::Revert(only.clone()),
+        _ => Step::Write(group),
+    });
+
+    let mut removed: Vec<&Name> = removals.keys().filter(|name| removals[*name] == Verdict::Remove).collect();
+    removed.sort_by_key(|name| Reverse(rank(name)));
+    repairs.chain(removed.into_iter().cloned().map(Step::Remove)).collect()
+}
+
 /// Lower ranks are written first, so that configuration, claims and policies exist before any Pod starts.
-pub(super) fn rank(name: &Name) -> u8 {
+fn rank(name: &Name) -> u8 {
     match name.resource.as_str() {
         CRDS => 0,
         "namespaces" => 1,
@@ -25,29 +58,30 @@ pub(super) fn rank(name: &Name) -> u8 {
     }
 }
 
-/// Returns the claims that must exist before a `StatefulSet`. Those that it owns follow it in its group instead.
-fn preceding_claims<'a>(world: &'a World, name: &Name) -> Vec<&'a Name> {
+/// Returns the claims that must exist before a `StatefulSet`. Those that a restored set owns follow it in its group.
+fn preceding_claims<'a>(world: &'a World, name: &Name, is_written: bool) -> Vec<&'a Name> {
     let set = &world.past[name];
     let Details::StatefulSet(templates) = &set.details else { return Vec::new() };
 
     let claims = world.past.iter().filter(|(claim, _)| templates.ordinal(name, claim).is_some());
-    claims.filter(|(_, object)| !object.owners.contains(&set.uid)).map(|(claim, _)| claim).collect()
+    claims.filter(|(_, object)| !is_written || !object.owners.contains(&set.uid)).map(|(claim, _)| claim).collect()
 }
 
-/// Sorts the objects to restore topologically, and splits them into groups that each belong in one transaction.
+/// Sorts the objects topologically, and splits them into groups that each belong in one transaction. A revert is alone.
 ///
 /// An object follows its namespace, CRD and owners, a volume its claim, and a `StatefulSet` the claims that it does not
 /// own. An object shares the group of its last prerequisite if a controller could otherwise act in between, such as by
 /// recreating it with a new UID. Among independent groups, the lowest [`rank`] comes first.
-pub(super) fn groups(world: &World, verdicts: &Verdicts) -> Vec<Vec<Name>> {
+fn groups(world: &World, verdicts: &Verdicts, reverts: &BTreeSet<Name>) -> Vec<Vec<Name>> {
     let if_restored =
         |name: &Name| verdicts.get_key_value(name).filter(|(_, verdict)| verdict.is_write()).map(|(name, _)| name);
 
     // The objects that must be written before each one, and whether it joins their group.
     let mut prerequisites: BTreeMap<&Name, BTreeMap<&Name, bool>> = BTreeMap::new();
     let mut dependents_of: BTreeMap<&Name, Vec<&Name>> = BTreeMap::new();
-    for name in verdicts.keys().filter_map(if_restored) {
+    for name in verdicts.keys().filter_map(if_restored).chain(reverts) {
         let object = &world.past[name];
+        let is_written = !reverts.contains(name);
         let claim_of_volume = match &object.details {
             Details::Volume { claim: Some((claim, _)), .. }
                 if matches!(verdicts.get(claim), Some(Verdict::Restore | Verdict::Replace)) =>
@@ -68,10 +102,13 @@ pub(super) fn groups(world: &World, verdicts: &Verdicts) -> Vec<Vec<Name>> {
             .map(|owner| (owner, rank(owner) > 1));
         // An owned StatefulSet joins its claims' group, so that its owner's controller cannot recreate it first.
         let has_restored_owner = world.owners_of(object).any(|owner| if_restored(owner).is_some());
-        let claims =
-            preceding_claims(world, name).into_iter().filter_map(if_restored).map(|one| (one, has_restored_owner));
+        let claims = preceding_claims(world, name, is_written)
+            .into_iter()
+            .filter_map(if_restored)
+            .map(|one| (one, has_restored_owner));
 
-        prerequisites.insert(name, claims.chain(owners).chain(containers).collect());
+        let all = claims.chain(owners).chain(containers);
+        prerequisites.insert(name, all.map(|(one, joins_group)| (one, joins_group && is_written)).collect());
         for prerequisite in prerequisites[name].keys() {
             dependents_of.entry(prerequisite).or_default().push(name);
         }

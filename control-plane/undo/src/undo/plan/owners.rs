@@ -1,4 +1,4 @@
-//! Decides whether the garbage collector may have cached a restored UID as absent.
+//! Keeps the garbage collector from deleting restored objects: for an invalid owner, or for one that it takes for absent.
 //!
 //! It caches every deleted object that has a dependent, whether or not the undo restores that dependent. The entry is
 //! then a threat to all future dependents too.
@@ -7,6 +7,29 @@ use super::{Verdicts, World, is_workload};
 use crate::Name;
 use crate::object::Object;
 use std::collections::BTreeSet;
+
+impl World {
+    /// Returns the UIDs of the owners that a past object must return without, and a remark that says why.
+    pub(in super::super) fn fatal_owners(&self, name: &Name) -> Option<(Vec<String>, String)> {
+        let object = &self.past[name];
+        if object.owners.is_empty() {
+            return None;
+        }
+        if self.options.orphan && self.targets.contains(name) {
+            return Some((object.owners.clone(), "without its owners".into()));
+        }
+        if object.is_claim_of_replica(name) {
+            return Some((object.owners.clone(), "without the Pod that a scale-down made its owner".into()));
+        }
+
+        let is_elsewhere = |owner: &Name| owner.namespace.is_some() && owner.namespace != name.namespace;
+        let invalid = object.owners.iter().filter(|uid| self.owners.get(*uid).is_some_and(is_elsewhere));
+        let uids: Vec<String> = invalid.cloned().collect();
+
+        let owner = &self.owners[uids.first()?];
+        Some((uids, format!("without its owner {owner}, which is in another namespace and so invalid")))
+    }
+}
 
 pub(super) fn may_be_cached(world: &World, verdicts: &Verdicts) -> bool {
     let known = world.past.values().chain(world.live.values());

@@ -33,9 +33,11 @@ fn object(key: &str, owners: &[&str]) -> (Name, Object) {
         CLAIM => Details::BoundClaim { volume: name(VOLUME) },
         VOLUME => volume(CLAIM, false),
         CRD => Details::Crd { kind: String::new(), stored_versions: vec!["v1".into()] },
-        _ if key.starts_with("statefulsets/") => {
-            Details::StatefulSet(ClaimTemplates { names: vec!["data".into()], ordinals: 0..1 })
-        }
+        _ if key.starts_with("statefulsets/") => Details::StatefulSet(ClaimTemplates {
+            names: vec!["data".into()],
+            ordinals: 0..1,
+            ..ClaimTemplates::default()
+        }),
         _ => Details::None,
     };
     let owners = owners.iter().map(ToString::to_string).collect();
@@ -73,7 +75,7 @@ fn refused(world: &World) -> Vec<String> {
 fn dependents_are_written_with_their_owner_and_after_their_configuration() {
     let plan = plan(&shop("namespaces/shop"));
     let groups: Vec<Vec<&str>> =
-        plan.groups.iter().map(|group| group.iter().map(|name| name.resource.as_str()).collect()).collect();
+        plan.steps.iter().map(|step| step.names().iter().map(|name| name.resource.as_str()).collect()).collect();
     let expected = [
         vec!["namespaces", "serviceaccounts"],
         vec!["persistentvolumeclaims", "persistentvolumes"],
@@ -87,8 +89,8 @@ fn dependents_are_written_with_their_owner_and_after_their_configuration() {
 fn objects_that_own_each_other_are_written_together() {
     let all = [object("clusterroles/a", &["clusterroles/b"]), object("clusterroles/b", &["clusterroles/a"])];
     assert_eq!(
-        plan(&select(all.into(), name("clusterroles/b"))).groups,
-        [["clusterroles/a", "clusterroles/b"].map(name)]
+        plan(&select(all.into(), name("clusterroles/b"))).steps,
+        [Step::Write(["clusterroles/a", "clusterroles/b"].map(name).into())]
     );
 }
 
@@ -190,7 +192,8 @@ fn a_stateful_set_is_written_after_its_own_claims_and_without_others() {
     let mut world = select(all, name(owner));
     world.live.extend([object("namespaces/shop", &[])]);
     world.disks.insert(name(VOLUME), true);
-    assert_eq!(plan(&world).groups.concat(), [owner, CLAIM, VOLUME, set].map(name));
+    let order: Vec<Name> = plan(&world).steps.iter().flat_map(Step::names).cloned().collect();
+    assert_eq!(order, [owner, CLAIM, VOLUME, set].map(name));
 }
 
 #[test]
@@ -233,7 +236,8 @@ fn an_operator_returns_only_if_its_marked_objects_are_rescued() {
     for (group, namespace, refusals) in
         [("example.org", None, 0), ("example.com", Some("shop"), 0), ("example.com", None, 2), ("*", None, 2)]
     {
-        world.powers.insert(name("deployments/shop/web"), [(group.into(), namespace.map(Into::into))].into());
+        let permission = UpdatePermission { api_group: group.into(), namespace: namespace.map(Into::into) };
+        world.permissions.insert(name("deployments/shop/web"), [permission].into());
         assert_eq!(refused(&world), ["deployments", "replicasets"][..refusals], "{group} {namespace:?}");
     }
 }

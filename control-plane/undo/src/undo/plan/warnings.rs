@@ -1,6 +1,6 @@
 //! Says what other programs may do, or may have done, about a plan's objects.
 
-use super::{Verdict, Verdicts, World};
+use super::{DryRun, Plan, Verdict, World, list_fields};
 use crate::Name;
 use crate::undo::operators::operator_finalizers;
 use std::collections::BTreeMap;
@@ -14,15 +14,20 @@ const MARKS: [(&str, &str); 4] = [
     ("helm.toolkit.fluxcd.io/name", "Flux"),
 ];
 
-pub(in super::super) fn warnings(world: &World, verdicts: &Verdicts) -> Vec<String> {
+pub(in super::super) fn warnings(world: &World, plan: &Plan) -> Vec<String> {
     let mut affected = BTreeMap::<String, Vec<&Name>>::new();
-    for (name, verdict) in verdicts {
-        let may_be_replaced = matches!(verdict, Verdict::Refuse(_)) && world.needs_replace_flag(name);
+    for (name, verdict) in plan.rows() {
+        let mut warn = |text| affected.entry(text).or_default().push(name);
+        for text in about_fields(world, name) {
+            warn(text);
+        }
+
+        let is_recreated = world.past.contains_key(name) && world.needs_replace_flag(name);
+        let may_be_replaced = matches!(verdict, Verdict::Refuse(_)) && is_recreated;
         if !verdict.is_action() && !may_be_replaced {
             continue;
         }
 
-        let mut warn = |text| affected.entry(text).or_default().push(name);
         if let Some(tool) = deployment_tool(world, name) {
             warn(format!("{tool} manages it, and would change it back; suspend its sync or correct Git first"));
         }
@@ -36,6 +41,7 @@ pub(in super::super) fn warnings(world: &World, verdicts: &Verdicts) -> Vec<Stri
                 Verdict::Replace => warn(format!(
                     "the newer object's finalizer {finalizer:?} does not run, so clean up what it created"
                 )),
+                Verdict::Remove => warn(format!("its finalizer {finalizer:?} may delete what no undo can bring back")),
                 Verdict::Rescue if name.crd().is_some() => {
                     warn(format!("the controller of {finalizer:?} may have begun its cleanup"));
                 }
@@ -49,6 +55,21 @@ pub(in super::super) fn warnings(world: &World, verdicts: &Verdicts) -> Vec<Stri
         count => format!("{} and {} more: {text}", names[0], count - 1),
     };
     affected.into_iter().map(describe).collect()
+}
+
+fn about_fields(world: &World, name: &Name) -> Vec<String> {
+    let Some(edit) = world.edits.get(name).filter(|_| world.wants_revert(name)) else { return Vec::new() };
+    let mut texts = Vec::new();
+
+    if !edit.kept.is_empty() {
+        texts.push(format!("{} stays as a controller has set it since", list_fields(&edit.kept)));
+    }
+    if let DryRun::Accepted { unreverted } = &edit.dry_run
+        && !unreverted.is_empty()
+    {
+        texts.push(world.describe_unreverted(name, unreverted));
+    }
+    texts
 }
 
 fn side_effect(world: &World, name: &Name, verdict: &Verdict) -> Option<&'static str> {
@@ -76,7 +97,7 @@ fn deployment_tool(world: &World, name: &Name) -> Option<&'static str> {
         return Some(ARGO);
     }
 
-    let object = world.live.get(name).unwrap_or(&world.past[name]);
+    let object = world.live.get(name).or(world.past.get(name))?;
     let (_, tool) =
         MARKS.into_iter().find(|(key, _)| object.labels.contains_key(*key) || object.annotations.contains_key(*key))?;
     Some(tool)

@@ -8,10 +8,12 @@ use serde_json::json;
 
 const WEB: &str = "deployments/shop/web";
 
+/// The window has none of the creations, as if all objects had existed before it.
 fn selection(request: &Request, changes: impl Fn(&mut Timeline<'_>)) -> Selection {
     let keyring = Keyring::default();
-    let mut timeline = Timeline::new(&keyring, 1).unwrap();
-    changes(&mut timeline);
+    let mut timeline = Timeline::with_changes(&keyring, |_| {}, changes);
+    timeline.creations.clear();
+
     select(&timeline, request, Range::Window(timeline.window)).unwrap()
 }
 
@@ -38,7 +40,7 @@ fn routine_deletions_stay_deleted() {
 
     assert!(found.world.past.into_keys().eq([name("minions/running")]));
     assert!(found.left_out.objects.into_keys().eq([name("secrets/shop/generated")]));
-    assert_eq!(found.left_out.routine.values().sum::<usize>(), 7);
+    assert_eq!(found.left_out.routine_deletions.values().sum::<usize>(), 7);
 }
 
 #[test]

@@ -6,7 +6,7 @@
 use super::Shop;
 use anyhow::{Context as _, Result, ensure};
 use e2d_testkit::{Parts, repository_path};
-use e2d_tests_kube::print_measurement;
+use e2d_tests_kube::{Laptop, print_measurement};
 use std::time::Instant;
 
 const DIRECTORY: &str = "tests/kube/tests/netns/undo/scenarios";
@@ -40,13 +40,15 @@ impl Shop {
         ensure!(failures.is_empty(), "{}", failures.join("\n"));
         Ok(())
     }
+}
 
-    /// Returns a time that separates the changes so far from all later ones. Writes to `kube-public`.
-    pub(super) fn mark(&self) -> Result<String> {
-        let scripts = repository_path(DIRECTORY);
-        let time = self.sh(&format!("source '{scripts}/common.sh'; mark"))?;
-        Ok(time.trim().to_owned())
-    }
+/// Returns a time that separates the changes so far from all later ones. Writes to `kube-public`.
+pub(super) fn mark(laptop: &Laptop) -> Result<String> {
+    let scripts = repository_path(DIRECTORY);
+    let kubeconfig = laptop.state_dir().kubeconfig();
+
+    let [time, _] = laptop.shell(&format!("export KUBECONFIG={kubeconfig}; source '{scripts}/common.sh'; mark"))?;
+    Ok(time.trim().to_owned())
 }
 
 fn run(file: &str, variables: &str) -> Result<()> {
@@ -63,6 +65,11 @@ fn a_mistake_is_found_and_selected() -> Result<()> {
 #[test]
 fn edited_recreated_and_terminating_objects_come_back() -> Result<()> {
     run("existing", "")
+}
+
+#[test]
+fn only_the_fields_and_objects_of_a_mistake_are_undone() -> Result<()> {
+    run("fields", "")
 }
 
 #[test]

@@ -1,9 +1,15 @@
 //! Makes random mistakes in one of two equal namespaces, and undoes them. `E2D_TEST_SEED` selects other mistakes.
+//!
+//! An autoscaler and a bystander write to the same objects meanwhile, and must lose nothing.
 
+mod others;
+
+use super::scenarios::mark;
 use super::{Shop, TIMEOUT, suggested};
 use anyhow::{Context as _, Result, ensure};
 use e2d_testkit::{Signal, send_signal, wait_for};
 use e2d_tests_kube::print_measurement;
+use others::{AUTOSCALED, Bystander};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -11,6 +17,8 @@ use std::time::Duration;
 const VICTIM: &str = "victim";
 const TWIN: &str = "twin";
 const APPS: [&str; 3] = ["api", "cart", "search"];
+/// Those of [`APPS`].
+const FIXED_PODS: usize = 6;
 /// Each app has one object of each of these kinds.
 const KINDS: [&str; 6] = ["configmaps", "deployments", "secrets", "serviceaccounts", "services", "widgets"];
 /// Controllers rewrite these by themselves.
@@ -26,6 +34,8 @@ enum Mistake {
     DeleteNamespace,
     Edit,
     Recreate,
+    /// Creates, edits and deletes at once.
+    WrongApply,
 }
 
 /// A linear congruential generator, with Knuth's constants.
@@ -50,17 +60,18 @@ fn undone_mistakes_leave_a_namespace_equal_to_its_twin() -> Result<()> {
     let shop = Shop::start("undo-twins")?;
     for namespace in [VICTIM, TWIN] {
         shop.sh(&format!("kubectl create namespace {namespace}"))?;
-        for app in APPS {
+        for app in APPS.into_iter().chain([AUTOSCALED]) {
             install(&shop, namespace, app)?;
         }
+        others::install_autoscaler(&shop, namespace)?;
     }
-    wait_until_equal(&shop, 6)?;
+    wait_until_equal(&shop, FIXED_PODS + 2)?;
 
     let original = identities(&shop)?;
     let with_twin = everything_except(&shop, &[VICTIM])?;
     let without_twin = everything_except(&shop, &[VICTIM, TWIN])?;
 
-    make_and_undo_mistakes(&shop, &mut Random(seed))?;
+    Bystander::beside(&shop, |bystander| make_and_undo_mistakes(&shop, bystander, &mut Random(seed)))?;
     ensure_same(&with_twin, &everything_except(&shop, &[VICTIM])?)?;
 
     exercise_controllers(&shop)?;
@@ -74,7 +85,7 @@ fn install(shop: &Shop, namespace: &str, app: &str) -> Result<()> {
 }
 
 /// Every seed makes each kind of mistake, some of them after edits.
-fn make_and_undo_mistakes(shop: &Shop, random: &mut Random) -> Result<()> {
+fn make_and_undo_mistakes(shop: &Shop, bystander: &Bystander, random: &mut Random) -> Result<()> {
     let mut remaining = vec![
         Mistake::DeleteByName,
         Mistake::DeleteByLabel,
@@ -82,22 +93,34 @@ fn make_and_undo_mistakes(shop: &Shop, random: &mut Random) -> Result<()> {
         Mistake::DeleteNamespace,
         Mistake::Edit,
         Mistake::Recreate,
+        Mistake::WrongApply,
     ];
 
     while !remaining.is_empty() {
-        let index = random.below(remaining.len());
-        let since = shop.mark()?;
+        let replicas = 2 + remaining.len() % 2;
+        let mistake = remaining.swap_remove(random.below(remaining.len()));
+        let since = mark(&shop.0)?;
+
+        shop.sh(&format!("kubectl -n {VICTIM} set image deployment/{AUTOSCALED} main=wrong"))?;
+        others::autoscale(shop, replicas)?;
+        bystander.wait_until_it_counts_as_a_program()?;
+
         for _ in 0..random.below(3) {
             make(shop, Mistake::Edit, random)?;
         }
-        make(shop, remaining.swap_remove(index), random)?;
+        // A namespace's objects come back as they were when its deletion began.
+        let pause = matches!(mistake, Mistake::DeleteNamespace).then(|| bystander.pause());
+        make(shop, mistake, random)?;
+        drop(pause);
 
-        let preview = shop.sh(&format!("control-plane undo --local -n {VICTIM} --since {since} --revert --replace"))?;
+        let flags = format!("--revert --replace --delete-created --ignore-manager {}", others::LOAD_MANAGER);
+        let preview = shop.sh(&format!("control-plane undo --local -n {VICTIM} --since {since} {flags}"))?;
         let last_line = preview.lines().last().unwrap_or_default();
         let output = shop.sh(suggested(last_line, "control-plane undo")?)?;
-        wait_until_equal(shop, 6).context(output)?;
+        wait_until_equal(shop, FIXED_PODS + replicas).context(output)?;
     }
-    Ok(())
+
+    bystander.wait_until_it_counts_as_a_program()
 }
 
 fn make(shop: &Shop, mistake: Mistake, random: &mut Random) -> Result<()> {
@@ -109,6 +132,11 @@ fn make(shop: &Shop, mistake: Mistake, random: &mut Random) -> Result<()> {
         Mistake::DeleteAll => format!("delete all,{} --all", random.pick(&["configmaps", "secrets", "widgets"])),
         Mistake::DeleteNamespace => format!("delete namespace {VICTIM}"),
         Mistake::Edit => edit(kind, app, random),
+        Mistake::WrongApply => {
+            install(shop, VICTIM, "intruder")?;
+            make(shop, Mistake::Edit, random)?;
+            format!("delete {kind}/{app}")
+        }
     };
     print_measurement("mistake", &arguments);
     shop.sh(&format!("kubectl -n {VICTIM} {arguments}"))?;
@@ -140,13 +168,14 @@ fn edit(kind: &str, app: &str, random: &mut Random) -> String {
 fn exercise_controllers(shop: &Shop) -> Result<()> {
     let in_both = |command: &str| shop.sh(&format!("for namespace in {VICTIM} {TWIN}; do {command}; done"));
 
+    in_both("kubectl delete -n $namespace horizontalpodautoscalers --all")?;
     for app in APPS {
         let pod = format!("$(kubectl get -n $namespace pods -l app={app} -o name | head -n 1)");
         in_both(&format!("kubectl label -n $namespace {pod} app=debug --overwrite"))?;
     }
     in_both("kubectl scale -n $namespace deployments --all --replicas=3")?;
     std::thread::sleep(OBSERVATION);
-    wait_until_equal(shop, 12)?;
+    wait_until_equal(shop, 15)?;
 
     let status = shop.0.status()?;
     let manager = status.components().find(|(_, component)| component.name == "kube-controller-manager");
@@ -154,9 +183,9 @@ fn exercise_controllers(shop: &Shop) -> Result<()> {
     send_signal(pid, Signal::KILL)?;
 
     in_both("kubectl scale -n $namespace deployments --all --replicas=1")?;
-    wait_until_equal(shop, 6)?;
+    wait_until_equal(shop, 7)?;
     std::thread::sleep(OBSERVATION);
-    wait_until_equal(shop, 6)
+    wait_until_equal(shop, 7)
 }
 
 fn wait_until_equal(shop: &Shop, pods: usize) -> Result<()> {
@@ -181,7 +210,8 @@ fn list(shop: &Shop, arguments: &str) -> Result<Vec<Value>> {
 
 /// Leaves out the empty `ReplicaSet` that a reverted rollout leaves in the Deployment's history.
 fn app_objects(shop: &Shop, namespace: &str) -> Result<Vec<Value>> {
-    let mut objects = list(shop, &format!("-n {namespace} {},replicasets,pods -l app", KINDS.join(",")))?;
+    let kinds = format!("{},horizontalpodautoscalers,replicasets,pods", KINDS.join(","));
+    let mut objects = list(shop, &format!("-n {namespace} {kinds} -l app"))?;
     objects.retain(|object| object["kind"] != "ReplicaSet" || object["spec"]["replicas"] != 0);
     Ok(objects)
 }
@@ -214,7 +244,8 @@ fn identities(shop: &Shop) -> Result<BTreeSet<String>> {
         let metadata = &object["metadata"];
         format!("{} {} {} {}", object["kind"], metadata["name"], metadata["uid"], object["spec"]["clusterIP"])
     };
-    Ok(app_objects(shop, VICTIM)?.iter().filter(|object| object["kind"] != "Pod").map(describe).collect())
+    let is_lasting = |object: &&Value| object["kind"] != "Pod" && object["kind"] != "HorizontalPodAutoscaler";
+    Ok(app_objects(shop, VICTIM)?.iter().filter(is_lasting).map(describe).collect())
 }
 
 fn everything_except(shop: &Shop, namespaces: &[&str]) -> Result<BTreeSet<String>> {
@@ -224,7 +255,8 @@ fn everything_except(shop: &Shop, namespaces: &[&str]) -> Result<BTreeSet<String
     for mut object in list(shop, &format!("--all-namespaces {kinds}"))? {
         let namespace = object["metadata"]["namespace"].as_str().unwrap_or_default();
         let holds_marks = namespace == "kube-public";
-        if holds_marks || namespaces.contains(&namespace) {
+        let is_autoscaled = object["metadata"]["labels"]["app"] == AUTOSCALED;
+        if holds_marks || is_autoscaled || namespaces.contains(&namespace) {
             continue;
         }
 

@@ -12,6 +12,9 @@ test_a_summary_prints_the_undo_of_each_burst() {
     k delete pods -l app=churn
     k delete deployment/web secret/login
     retry gone replicasets,pods -l app=web
+    # A pause of five seconds ends a burst.
+    mark
+    sleep 6
     merge configmap/settings '{"data": {"mode": "wrong"}}'
     mark
 

@@ -1,79 +1,17 @@
-//! Tells what a person may have done from what controllers do all day. etcd does not record who deleted an object.
+//! Tells the deletions that a person may have asked for from those that controllers make all day.
 
-use super::graph::Graph;
-use super::{State, Timeline, Uid, Version};
+use super::{Action, Cause, Change, Visitor, edits, is_own, is_pruned, is_transient, is_usually_routine};
 use crate::backups::Moment;
-use crate::document;
-use crate::name::{API_SERVICES, Name, TEMPORARY_PREFIX, VOLUMES};
+use crate::name::{API_SERVICES, Name};
 use crate::object::{Details, Object};
+use crate::timeline::graph::Graph;
+use crate::timeline::{State, Uid, Version};
 use anyhow::Result;
 use serde_json::Value;
 use std::collections::BTreeMap;
 
-/// An object that is edited more often in one window holds a program's state.
-pub(crate) const MAX_EDITS: usize = 10;
-
-const TRANSIENT_RESOURCES: [&str; 10] = [
-    "certificatesigningrequests",
-    "csistoragecapacities",
-    "events",
-    "ipaddresses",
-    "leasecandidates",
-    "leases",
-    "podcertificaterequests",
-    "pods",
-    "resourceslices",
-    "volumeattachments",
-];
-/// Their owners' controllers delete them when they are no longer needed.
-const PRUNED_RESOURCES: [&str; 4] = ["controllerrevisions", "endpointslices", "jobs", "replicasets"];
-const SYSTEM_MANAGERS: [&str; 5] =
-    ["clusterrole-aggregation-controller", "kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubelet"];
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Cause {
-    /// A request at this moment deleted the object, or something that it belongs to.
-    Request(Moment),
-    Routine,
-    /// It is undone only if its kind or name is given, for this reason.
-    Doubtful(&'static str),
-}
-
-pub(crate) fn is_transient(name: &Name) -> bool {
-    TRANSIENT_RESOURCES.contains(&name.resource.as_str()) || name.name.starts_with(TEMPORARY_PREFIX)
-}
-
-/// Judges a deletion by the object's kind alone.
-pub(crate) fn is_usually_routine(name: &Name) -> bool {
-    is_transient(name) || PRUNED_RESOURCES.contains(&name.resource.as_str()) || name.resource == "endpoints"
-}
-
-/// Returns whether controllers or Helm maintain the content, so that it is reverted only by name.
-pub(crate) fn is_maintained(name: &Name) -> bool {
-    let is_infrastructure = matches!(name.resource.as_str(), "csinodes" | "nodes" | VOLUMES);
-    is_transient(name) || is_infrastructure || name.helm_release().is_some()
-}
-
-pub(super) fn is_edit(timeline: &Timeline<'_>, name: &Name, old: &Version, new: &Version) -> bool {
-    let is_rewritten = timeline.edits.get(name).is_some_and(|moments| moments.len() > MAX_EDITS);
-    if is_maintained(name) || is_rewritten {
-        return false;
-    }
-    if !new.parents.is_empty() && timeline.object(name, new).is_ok_and(|object| object.is_controlled) {
-        return false;
-    }
-
-    // An unreadable object may have been edited.
-    let (Ok(old), Ok(new)) = (timeline.document(name, old), timeline.document(name, new)) else { return true };
-    let managers = document::managers(&old, &new);
-    let is_by_system = !managers.is_empty() && managers.iter().all(|one| SYSTEM_MANAGERS.contains(&one.as_str()));
-    !is_by_system && document::content(old) != document::content(new)
-}
-
-/// Returns the cause of each of the timeline's deletions, in order.
-pub(crate) fn of_deletions<'a>(graph: &Graph<'a>) -> Result<Vec<(&'a Name, Moment, Cause)>> {
+pub(super) fn for_each<'a>(graph: &Graph<'a>, each: Visitor<'a, '_>) -> Result<()> {
     let mut classifier = Classifier { graph, by_name: BTreeMap::new(), by_uid: BTreeMap::new() };
-    let mut causes = Vec::new();
 
     for (name, moment) in &graph.timeline.deletions {
         let version = graph.timeline.at(name, moment.revision - 1);
@@ -85,9 +23,9 @@ pub(crate) fn of_deletions<'a>(graph: &Graph<'a>) -> Result<Vec<(&'a Name, Momen
 
         classifier.by_name.insert(name, cause);
         classifier.by_uid.extend(version.map(|version| (version.uid, cause)));
-        causes.push((name, *moment, cause));
+        each(Change { name, moment: *moment, action: Action::Deleted, cause });
     }
-    Ok(causes)
+    Ok(())
 }
 
 struct Classifier<'a> {
@@ -99,7 +37,7 @@ struct Classifier<'a> {
 
 impl Classifier<'_> {
     fn classify(&self, name: &Name, version: &Version, moment: Moment) -> Result<Cause> {
-        if is_transient(name) {
+        if is_transient(name) || is_own(name) {
             return Ok(Cause::Routine);
         }
         if version.state == State::Terminating {
@@ -114,19 +52,43 @@ impl Classifier<'_> {
         Ok(match self.inherited(name, version, &object, moment.revision) {
             // A controller created it while the deletion was under way.
             Some(Cause::Request(root)) if !existed_before(root) => Cause::Routine,
+            // With `whenScaled: Delete`, a claim goes with its Pod, but holds data that outlives each Pod.
+            Some(Cause::Routine) if object.is_claim_of_replica(name) => {
+                Cause::Request(self.scale_down(name, &object, moment)?.unwrap_or(moment))
+            }
             Some(cause) => cause,
-            None if self.is_routine(name, version, &object) => Cause::Routine,
+            None if self.is_routine(name, version, &object, moment) => Cause::Routine,
             None if object.is_controlled => Cause::Doubtful("its owner's controller may have deleted it"),
             None if object.annotations.contains_key("helm.sh/hook") => Cause::Doubtful("Helm deletes its hooks"),
             None => Cause::Request(moment),
         })
     }
 
+    /// Returns the request that last took a claim's replica from its `StatefulSet`.
+    fn scale_down(&self, claim: &Name, object: &Object, deleted: Moment) -> Result<Option<Moment>> {
+        let timeline = self.graph.timeline;
+        let Some((set, _)) = object.owner.as_ref().and_then(|pod| pod.name.rsplit_once('-')) else { return Ok(None) };
+        let set = claim.sibling("statefulsets", set);
+        let Some(all) = timeline.edits.get(&set) else { return Ok(None) };
+
+        let uses_claim = |object: Object| match object.details {
+            Details::StatefulSet(templates) => templates.is_in_use(&set, claim),
+            _ => false,
+        };
+        for (edit, cause) in edits::classify(timeline, &set, all)?.into_iter().rev() {
+            let is_scale_down =
+                uses_claim(timeline.object_before(&set, edit)?) && !uses_claim(timeline.object_after(&set, edit)?);
+            if is_scale_down && edit.moment < deleted {
+                return Ok(matches!(cause, Cause::Request(_)).then_some(edit.moment));
+            }
+        }
+        Ok(None)
+    }
+
     /// Returns the cause of an earlier deletion that led to this one.
     fn inherited(&self, name: &Name, version: &Version, object: &Object, revision: i64) -> Option<Cause> {
         let timeline = self.graph.timeline;
-        let live_uid =
-            |name: &Name| timeline.at(name, revision).filter(|one| one.state == State::Live).map(|one| one.uid);
+        let live_uid = |name: &Name| timeline.intact_at(name, revision).map(|one| one.uid);
 
         let mut parents: Vec<(&Name, Uid)> =
             version.parents.iter().filter_map(|uid| Some((self.graph.parent(*uid)?, *uid))).collect();
@@ -158,15 +120,17 @@ impl Classifier<'_> {
         timeline.names_of(&name.resource).filter(is_sibling).find(is_marked).cloned()
     }
 
-    fn is_routine(&self, name: &Name, version: &Version, object: &Object) -> bool {
-        let document = || self.graph.timeline.document(name, version).unwrap_or_default();
+    fn is_routine(&self, name: &Name, version: &Version, object: &Object, moment: Moment) -> bool {
+        let timeline = self.graph.timeline;
+        let document = || timeline.document(name, version.span).unwrap_or_default();
+
         match name.resource.as_str() {
-            resource if PRUNED_RESOURCES.contains(&resource) && object.is_controlled => true,
+            _ if is_pruned(name) && object.is_controlled => true,
             "jobs" => object.details != Details::UnfinishedJob,
-            "nodes" => !is_in_service(&document()),
+            "nodes" => timeline.deletions_of_silent_nodes.contains(&moment.revision) || !is_in_service(&document()),
             "endpoints" => object.labels.contains_key("endpoints.kubernetes.io/managed-by"),
             API_SERVICES => object.labels.contains_key("kube-aggregator.kubernetes.io/automanaged"),
-            "secrets" if name.name.starts_with("bootstrap-token-") => !document()["data"]["expiration"].is_null(),
+            "secrets" if object.expires.is_some() => true,
             _ if name.helm_release().is_some() => object.labels.get("status").is_some_and(|one| one == "superseded"),
             _ => name.name == "kube-root-ca.crt",
         }

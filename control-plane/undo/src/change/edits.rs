@@ -1,0 +1,136 @@
+//! Tells the edits of people from those of Kubernetes and of other programs, by their field managers.
+
+use super::{Action, Cause, Change, OWN_MANAGERS, Visitor, is_infrastructure, is_own, is_transient};
+use crate::document::{self, Inverse, is_kubernetes, quick};
+use crate::name::Name;
+use crate::timeline::{Edit, Timeline};
+use anyhow::Result;
+use serde_json::Value;
+use std::collections::BTreeMap;
+
+/// A manager that edits an object more often in one window is a program that keeps its state there.
+const MAX_EDITS: usize = 10;
+/// Prefixes of the taints with which Kubernetes follows a Node's conditions.
+const SYSTEM_TAINTS: [&str; 2] = ["node.kubernetes.io/", "node.cloudprovider.kubernetes.io/"];
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Author {
+    Kubernetes,
+    Manager(String),
+    /// An update that only removes fields leaves no record of its manager.
+    Unknown,
+}
+
+impl Author {
+    fn of(manager: String) -> Self {
+        if is_kubernetes(&manager) { Self::Kubernetes } else { Self::Manager(manager) }
+    }
+
+    pub(crate) fn is(&self, name: &str) -> bool {
+        matches!(self, Self::Manager(manager) if manager == name)
+    }
+}
+
+/// Returns who changed the content between two decrypted values, or `None` if it is the same.
+pub(crate) fn author(name: &Name, old: &[u8], new: &[u8]) -> Option<Author> {
+    if quick::have_same_content(old, new) {
+        return None;
+    }
+    if let Some(manager) = quick::manager(old, new) {
+        return Some(Author::of(manager));
+    }
+
+    // An unreadable object may have been edited.
+    let (Ok(old), Ok(new)) = (document::parse(old), document::parse(new)) else { return Some(Author::Unknown) };
+    if document::content(old.clone()) == document::content(new.clone()) {
+        return None;
+    }
+
+    let by_manager = document::managers(&old, &new).into_iter().map(Author::of).max();
+    let is_by_kubernetes = || document::is_status_write(&old, &new) || is_removal_by_kubernetes(name, &old, &new);
+    Some(by_manager.unwrap_or_else(|| if is_by_kubernetes() { Author::Kubernetes } else { Author::Unknown }))
+}
+
+/// A controller removes what it has set, such as the last address of a Service or the last taint of a Node.
+fn is_removal_by_kubernetes(name: &Name, old: &Value, new: &Value) -> bool {
+    let is_controlled =
+        document::items(&new["metadata"]["ownerReferences"]).iter().any(|one| one["controller"] == true);
+    let is_maintained = is_controlled || matches!(name.resource.as_str(), "endpoints" | "nodes");
+
+    // The kubelet sets labels, but removes none.
+    let has_same_labels = old["metadata"]["labels"] == new["metadata"]["labels"];
+
+    let (old, new) = (without_system_taints(old), without_system_taints(new));
+    is_maintained && has_same_labels && Inverse::to_state(new, &old).is_empty()
+}
+
+fn without_system_taints(object: &Value) -> Value {
+    let is_system_taint = |taint: &Value| {
+        let key = taint["key"].as_str().unwrap_or_default();
+        SYSTEM_TAINTS.iter().any(|prefix| key.starts_with(prefix))
+    };
+
+    let mut object = object.clone();
+    if let Some(Value::Array(taints)) = object.pointer_mut("/spec/taints") {
+        taints.retain(|taint| !is_system_taint(taint));
+    }
+    object
+}
+
+pub(super) fn for_each<'a>(timeline: &'a Timeline<'a>, each: Visitor<'a, '_>) -> Result<()> {
+    for (name, edits) in &timeline.edits {
+        for (edit, cause) in classify(timeline, name, edits)? {
+            each(Change { name, moment: edit.moment, action: Action::Edited(edit), cause });
+        }
+    }
+    Ok(())
+}
+
+/// Returns the cause of each of an object's edits that changed its content.
+pub(super) fn classify<'a>(timeline: &Timeline<'_>, name: &Name, edits: &'a [Edit]) -> Result<Vec<(&'a Edit, Cause)>> {
+    if is_transient(name) {
+        return Ok(edits.iter().map(|edit| (edit, Cause::Routine)).collect());
+    }
+
+    let mut authors = Vec::new();
+    let mut counts = BTreeMap::<Author, usize>::new();
+    for edit in edits {
+        if let Some(author) = timeline.author(name, edit)? {
+            *counts.entry(author.clone()).or_default() += 1;
+            authors.push((edit, author));
+        }
+    }
+
+    let is_by_kubernetes_alone = counts.keys().all(|author| *author == Author::Kubernetes);
+    let controllers = match edits.last() {
+        Some(last) if !is_by_kubernetes_alone => controllers(timeline, name, last),
+        _ => None,
+    };
+
+    let cause = |edit: &Edit, author: &Author| {
+        let is_own_manager = OWN_MANAGERS.iter().any(|manager| author.is(manager));
+        let is_controller = controllers.iter().flatten().any(|manager| author.is(manager));
+
+        if *author == Author::Kubernetes {
+            Cause::System
+        } else if is_own_manager || is_controller || is_own(name) || name.helm_release().is_some() {
+            Cause::Routine
+        } else if counts[author] > MAX_EDITS {
+            Cause::Program
+        } else if controllers.is_some() || is_infrastructure(name) {
+            Cause::Doubtful("a controller may have changed it")
+        } else {
+            Cause::Request(edit.moment)
+        }
+    };
+    Ok(authors.iter().map(|(edit, author)| (*edit, cause(edit, author))).collect())
+}
+
+/// Returns the managers that gave an object its owners, or `None` if it has no controlling owner.
+fn controllers(timeline: &Timeline<'_>, name: &Name, edit: &Edit) -> Option<Vec<String>> {
+    let object = timeline.document(name, edit.after).ok()?;
+
+    let owners = document::items(&object["metadata"]["ownerReferences"]);
+    let is_controlled = owners.iter().any(|owner| owner["controller"] == true);
+    is_controlled.then(|| document::managers_of_owners(&object))
+}

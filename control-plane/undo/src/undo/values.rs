@@ -1,0 +1,126 @@
+//! Holds the stored values of an undo's past objects, and derives what is written from them. Does no I/O but its spool's.
+
+use super::plan::World;
+use crate::document::{self, Inverse};
+use crate::edit::remove_owner;
+use crate::object::Object;
+use crate::spool::{Span, Spool};
+use crate::timeline::Edit;
+use crate::{Keyring, Name};
+use anyhow::{Context as _, Result};
+use serde_json::Value;
+use std::collections::BTreeMap;
+
+pub(super) struct Values {
+    pub(super) keyring: Keyring,
+    pub(super) spool: Spool,
+    pub(super) spans: BTreeMap<Name, Span>,
+    /// The selected edits of each object, oldest first.
+    pub(super) edits: BTreeMap<Name, Vec<Edit>>,
+}
+
+impl Values {
+    pub(super) fn insert(&mut self, name: &Name, value: &[u8]) -> Result<()> {
+        self.spans.insert(name.clone(), self.spool.push(value)?);
+        Ok(())
+    }
+
+    pub(super) fn size(&self, name: &Name) -> usize {
+        self.spans[name].length
+    }
+
+    pub(super) fn get(&self, name: &Name) -> Result<Vec<u8>> {
+        self.spool.get(self.spans[name])
+    }
+
+    pub(super) fn plain(&self, name: &Name) -> Result<Vec<u8>> {
+        self.plain_at(name, self.spans[name])
+    }
+
+    fn plain_at(&self, name: &Name, span: Span) -> Result<Vec<u8>> {
+        Ok(self.keyring.decrypt(name, &self.spool.get(span)?)?.into_owned())
+    }
+
+    pub(super) fn document(&self, name: &Name) -> Result<Value> {
+        self.document_at(name, self.spans[name])
+    }
+
+    fn document_at(&self, name: &Name, span: Span) -> Result<Value> {
+        document::parse(&self.plain_at(name, span)?)
+    }
+
+    /// Edits a past object's value, and keeps its encryption.
+    pub(super) fn edit(&mut self, name: &Name, change: impl FnOnce(&[u8]) -> Result<Vec<u8>>) -> Result<()> {
+        let edited = self.keyring.edit(name, &self.get(name)?, change)?;
+        self.insert(name, &edited)
+    }
+
+    /// Returns what reverts an object: the inverse of its selected edits, or else the way back to its past state.
+    pub(super) fn inverse(&self, world: &World, name: &Name) -> Result<Inverse> {
+        if let Some((last, earlier)) = self.edits.get(name).and_then(|edits| edits.split_last()) {
+            let mut inverse =
+                Inverse::of_edit(self.document_at(name, last.before)?, self.document_at(name, last.after)?);
+            for edit in earlier.iter().rev() {
+                inverse.add_earlier(self.document_at(name, edit.before)?, self.document_at(name, edit.after)?);
+            }
+            return Ok(inverse);
+        }
+
+        let observed = world.overwritten.get(name).with_context(|| format!("{name} has no edit to revert"))?;
+        let live = document::parse(&self.keyring.decrypt(name, observed)?)?;
+        Ok(Inverse::to_state(self.document(name)?, &live))
+    }
+
+    /// Takes the selected edits out of the past objects.
+    pub(super) fn take_out_edits(&mut self, world: &mut World) -> Result<()> {
+        let first_edits: Vec<(Name, Edit)> =
+            self.edits.iter().filter_map(|(name, edits)| Some((name.clone(), *edits.first()?))).collect();
+
+        for (name, first) in first_edits {
+            // The API server merges the revert of an object that exists.
+            let merged = if world.only_edited.contains(&name) { None } else { self.merged(world, &name, &first) };
+            match merged {
+                Some(value) => self.insert(&name, &value)?,
+                None => drop(self.spans.insert(name.clone(), first.before)),
+            }
+
+            let object = Object::decode(&name, first.previous_revision, &self.get(&name)?, &self.keyring);
+            world.past.insert(name, object);
+        }
+        Ok(())
+    }
+
+    /// Returns a deleted object's last state without the edits, as JSON. Returns `None` if the state before the first
+    /// edit is the same, or if that has to do because the last one cannot be converted.
+    fn merged(&self, world: &World, name: &Name, first: &Edit) -> Option<Vec<u8>> {
+        let mut unedited = self.document_at(name, first.before).ok()?;
+        let last = document::parse_strictly(&self.plain(name).ok()?).ok()?;
+
+        let content = self.inverse(world, name).ok()?.apply(&last).content;
+        if content == document::content(unedited.clone()) {
+            return None;
+        }
+
+        let mut merged = document::with_content(last, content);
+        let managers = document::remove(&mut unedited["metadata"], "managedFields");
+        document::set(&mut merged["metadata"], "managedFields", managers);
+        self.keyring.encrypt_like(name, &self.get(name).ok()?, merged.to_string().into_bytes()).ok()
+    }
+
+    /// Removes the owner references that would make the garbage collector delete a restored object again.
+    pub(super) fn drop_fatal_owners(&mut self, world: &mut World) -> Result<()> {
+        let fatal: Vec<_> =
+            world.past.keys().filter_map(|name| Some((name.clone(), world.fatal_owners(name)?))).collect();
+
+        for (name, (uids, remark)) in fatal {
+            for uid in &uids {
+                self.edit(&name, |plain| remove_owner(plain, uid))?;
+            }
+
+            let object = Object::decode(&name, world.past[&name].revision, &self.get(&name)?, &self.keyring);
+            world.past.insert(name.clone(), object);
+            world.remarks.insert(name, remark);
+        }
+        Ok(())
+    }
+}
