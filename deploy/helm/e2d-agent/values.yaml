@@ -15,6 +15,19 @@ envSecret: ""
 # Let `e2d keys restore` and `control-plane undo` write to etcd through the agent.
 allowWrites: false
 
+# Adds the container in which `kubectl e2d history` and `kubectl e2d undo` run, and implies allowWrites.
+# Whoever may exec into the agent's Pods, or create Pods in its namespace, is then cluster-admin.
+undo:
+  enabled: false
+  # The default is control-plane, from the registry and in the version of `image`.
+  image: ""
+  # The API server's --encryption-provider-config, if it has one: a file on each node, or an existing Secret with the
+  # entry `encryption.yaml`. A user other than root needs the Secret.
+  encryptionConfig: ""
+  encryptionSecret: ""
+  apiServer: https://127.0.0.1:6443
+  resources: {}
+
 # Any other setting, such as E2D_SNAPSHOT_INTERVAL: "30m". Values are literal strings, and override all others.
 env: {}
 

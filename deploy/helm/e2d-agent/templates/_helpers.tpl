@@ -68,3 +68,47 @@ The defaults are not in values.yaml, where the container's would override the us
 
   {{- dict "pod" $pod "container" (mergeOverwrite $defaults $container) "isRoot" $isRoot | toJson }}
 {{- end }}
+
+{{- /*
+Returns the values under `undo` as JSON, with their defaults, the `name` of its objects, and its `serviceAccount`.
+
+The defaults are repeated here, because `helm upgrade --reuse-values` from chart 0.3.0 has none.
+*/}}
+{{- define "e2d-agent.undo" }}
+  {{- $undo := mergeOverwrite (dict "apiServer" "https://127.0.0.1:6443") (.Values.undo | default dict) }}
+  {{- $undo = set $undo "name" (printf "%s-undo" .Release.Name) }}
+  {{- $undo = set $undo "serviceAccount" (.Values.serviceAccountName | default $undo.name) }}
+
+  {{- if and $undo.enabled $undo.encryptionConfig $undo.encryptionSecret }}
+    {{- fail "set either undo.encryptionConfig or undo.encryptionSecret, not both" }}
+  {{- end }}
+
+  {{- if and $undo.enabled (not $undo.image) }}
+    {{- $released := "^(.*/)?e2d:([^/@]+)-etcd-[^/@]+$" }}
+    {{- if not (regexMatch $released .Values.image) }}
+      {{- fail "undo needs the image of control-plane, in the agent's version; add: --set undo.image=REGISTRY/control-plane:VERSION" }}
+    {{- end }}
+    {{- $undo = set $undo "image" (regexReplaceAll $released .Values.image "${1}control-plane:${2}") }}
+  {{- end }}
+
+  {{- toJson $undo }}
+{{- end }}
+
+{{- /* Returns the `env` and `envFrom` of a container that runs e2d. Takes `env`, a map, and the chart's `values`. */}}
+{{- define "e2d-agent.environment" -}}
+env:
+  - name: E2D_NAME
+    valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
+  {{- /* The kubelet expands $(NAME) in a value, and reads $$ as $. */}}
+  {{- range $name, $value := .env }}
+  - name: {{ toJson $name }}
+    value: {{ $value | replace "$" "$$" | toJson }}
+  {{- end }}
+  {{- range .values.extraEnv }}
+  - {{ toJson . }}
+  {{- end }}
+{{- with .values.envSecret }}
+envFrom:
+  - secretRef: {name: {{ toJson . }}}
+{{- end }}
+{{- end }}

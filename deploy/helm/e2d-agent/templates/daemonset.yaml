@@ -3,6 +3,7 @@
 {{- /* After `helm upgrade --reuse-values`, every value that chart 0.3.0 lacks is absent. */}}
 {{- $placement := include "e2d-agent.placement" .Values | fromJson }}
 {{- $security := include "e2d-agent.security" .Values | fromJson }}
+{{- $undo := include "e2d-agent.undo" . | fromJson }}
 {{- /* 0440 or 0400. e2d refuses a key that every user can read. */}}
 {{- $secretMode := hasKey $security.pod "fsGroup" | ternary 288 256 }}
 
@@ -28,7 +29,7 @@
   "E2D_CERT" $tls.cert
   "E2D_KEY" $tls.key
   "E2D_DATA_DIR" $dataDir
-  "E2D_ALLOW_WRITES" (toString .Values.allowWrites)
+  "E2D_ALLOW_WRITES" (or .Values.allowWrites $undo.enabled | default false | toString)
   "E2D_PROBE_ADDR" (printf "127.0.0.1:%d" (int .Values.probePort))
 }}
 {{- if .Values.keySecret }}
@@ -37,7 +38,12 @@
 {{- if int .Values.metricsPort }}
   {{- $env = set $env "E2D_METRICS_ADDR" (printf "0.0.0.0:%d" (int .Values.metricsPort)) }}
 {{- end }}
-{{- $env = mergeOverwrite $env .Values.env -}}
+{{- $env = mergeOverwrite $env .Values.env }}
+
+{{- $annotations := .Values.podAnnotations | default dict }}
+{{- if $undo.enabled }}
+  {{- $annotations = mergeOverwrite (dict "kubectl.kubernetes.io/default-container" "agent") $annotations }}
+{{- end -}}
 
 apiVersion: apps/v1
 kind: DaemonSet
@@ -54,14 +60,14 @@ spec:
   template:
     metadata:
       labels: {{ mergeOverwrite (dict) (.Values.podLabels | default dict) $labels | toJson }}
-      {{- with .Values.podAnnotations }}
+      {{- with $annotations }}
       annotations: {{ toJson . }}
       {{- end }}
     spec:
       # A running agent needs neither the Pod network, cluster DNS nor the Kubernetes API.
       hostNetwork: true
       dnsPolicy: {{ .Values.dnsPolicy | default "Default" }}
-      {{- with .Values.serviceAccountName }}
+      {{- with $undo.enabled | default false | ternary $undo.serviceAccount .Values.serviceAccountName }}
       serviceAccountName: {{ toJson . }}
       {{- end }}
       automountServiceAccountToken: false
@@ -88,21 +94,7 @@ spec:
           imagePullPolicy: {{ toJson . }}
           {{- end }}
           args: [agent]
-          env:
-            - name: E2D_NAME
-              valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
-            {{- /* The kubelet expands $(NAME) in a value, and reads $$ as $. */}}
-            {{- range $name, $value := $env }}
-            - name: {{ toJson $name }}
-              value: {{ $value | replace "$" "$$" | toJson }}
-            {{- end }}
-            {{- range .Values.extraEnv }}
-            - {{ toJson . }}
-            {{- end }}
-          {{- with .Values.envSecret }}
-          envFrom:
-            - secretRef: {name: {{ toJson . }}}
-          {{- end }}
+          {{- include "e2d-agent.environment" (dict "env" $env "values" .Values) | nindent 10 }}
           {{- with int .Values.metricsPort }}
           ports:
             - {name: metrics, containerPort: {{ . }}}
@@ -131,6 +123,34 @@ spec:
             {{- range .Values.extraVolumeMounts }}
             - {{ toJson . }}
             {{- end }}
+        {{- if $undo.enabled }}
+        {{- /* It idles until `kubectl e2d` runs a command in it, whose memory does not count against the agent's. */}}
+        - name: undo
+          image: {{ toJson $undo.image }}
+          {{- with .Values.imagePullPolicy }}
+          imagePullPolicy: {{ toJson . }}
+          {{- end }}
+          command: [tini, -s, --, sleep, "2147483647"]
+          {{- $undoEnv := mergeOverwrite (dict) $env (dict "KUBECONFIG" "/etc/e2d-undo-api/kubeconfig" "TMPDIR" "/var/lib/e2d-undo") }}
+          {{- include "e2d-agent.environment" (dict "env" $undoEnv "values" .Values) | nindent 10 }}
+          resources: {{ $undo.resources | default dict | toJson }}
+          securityContext: {{ toJson $security.container }}
+          volumeMounts:
+            - {name: data, mountPath: {{ toJson .Values.dataDir }}}
+            - {name: undo-scratch, mountPath: /var/lib/e2d-undo}
+            - {name: undo-api, mountPath: /etc/e2d-undo-api, readOnly: true}
+            {{- if $undo.encryptionConfig }}
+            - {name: undo-encryption, mountPath: /etc/e2d-undo/encryption.yaml, readOnly: true}
+            {{- else if $undo.encryptionSecret }}
+            - {name: undo-encryption, mountPath: /etc/e2d-undo, readOnly: true}
+            {{- end }}
+            {{- if .Values.keySecret }}
+            - {name: master-key, mountPath: /etc/e2d, readOnly: true}
+            {{- end }}
+            {{- range .Values.extraVolumeMounts }}
+            - {{ toJson . }}
+            {{- end }}
+        {{- end }}
       volumes:
         - name: data
           {{- if eq $dataVolume "emptyDir" }}
@@ -153,6 +173,27 @@ spec:
         {{- with .Values.keySecret }}
         - name: master-key
           secret: {secretName: {{ toJson . }}, defaultMode: {{ $secretMode }}}
+        {{- end }}
+        {{- if $undo.enabled }}
+        - name: undo-scratch
+          emptyDir: {}
+        - name: undo-api
+          projected:
+            sources:
+              - serviceAccountToken: {path: token}
+              - configMap: {name: kube-root-ca.crt}
+              - configMap: {name: {{ toJson $undo.name }}}
+        {{- with $undo.encryptionConfig }}
+        - name: undo-encryption
+          hostPath: {path: {{ toJson . }}, type: File}
+        {{- end }}
+        {{- with $undo.encryptionSecret }}
+        - name: undo-encryption
+          secret:
+            secretName: {{ toJson . }}
+            defaultMode: {{ $secretMode }}
+            items: [{key: encryption.yaml, path: encryption.yaml}]
+        {{- end }}
         {{- end }}
         {{- range .Values.extraVolumes }}
         - {{ toJson . }}

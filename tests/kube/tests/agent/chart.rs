@@ -162,8 +162,9 @@ fn reused_values_render_the_same_as_the_new_defaults() -> Result<()> {
     // The default image changes with each release.
     let root = json!({"image": "e2d", "keySecret": "key", "metricsPort": 9000});
     let non_root = json!({"image": "e2d", "etcd": {"tlsSecret": "tls"}, "podSecurityContext": {"runAsNonRoot": true}});
+    let undo = json!({"image": "e2d", "undo": {"enabled": true, "image": "control-plane"}});
 
-    for values in [root, non_root] {
+    for values in [root, non_root, undo] {
         assert_eq!(render_with_released_defaults(&values)?, render(&values)?);
     }
     Ok(())
@@ -208,13 +209,35 @@ fn a_host_path_of_another_user_must_exist() -> Result<()> {
 }
 
 #[test]
+fn only_undo_gives_the_pod_access_to_the_api() -> Result<()> {
+    let default = render(&json!({}))?;
+    let with_undo = render(&json!({"undo": {"enabled": true, "encryptionConfig": "/etc/keys.yaml"}}))?;
+
+    for text in ["name: cluster-admin", "serviceAccountToken", r#"{path: "/etc/keys.yaml", type: File}"#] {
+        ensure!(!default.contains(text), "{default}");
+        ensure!(with_undo.contains(text), "{text} is missing from {with_undo}");
+    }
+    Ok(())
+}
+
+#[test]
+fn undo_takes_its_image_from_the_agents_registry_and_version() -> Result<()> {
+    let manifest = render(&json!({"image": "example.com:5000/org/e2d:1.2.3-etcd-3.5.35", "undo": {"enabled": true}}))?;
+
+    assert_eq!(field(&manifest, "image")?, "example.com:5000/org/control-plane:1.2.3");
+    Ok(())
+}
+
+#[test]
 fn missing_misspelt_and_mistyped_values_are_refused_by_name() -> Result<()> {
-    let cases: [(&[&str], &str); 5] = [
+    let cases: [(&[&str], &str); 7] = [
         (&["template"], "snapshotUrl"),
         (&["template", STORE, "--set=allowWrite=true"], "allowWrite"),
         (&["template", STORE, "--set=env.E2D_ACCEPT_CLUSTER_ID=1234"], "E2D_ACCEPT_CLUSTER_ID"),
         (&["template", STORE, "--set=dataVolume=disk"], "dataVolume"),
         (&["template", STORE, "--set=updateStrategy.rollingUpdate.maxSurge=1"], "maxSurge"),
+        (&["template", STORE, "--set=undo.enabled=true,image=mirror/agent"], "undo.image"),
+        (&["template", STORE, "--set=undo.enabled=true,undo.encryptionConfig=/a,undo.encryptionSecret=b"], "not both"),
     ];
 
     for (arguments, name) in cases {

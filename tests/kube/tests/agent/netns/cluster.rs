@@ -1,4 +1,4 @@
-//! A kubeadm control plane on test machines, with the packaged image of e2d and an S3 server.
+//! A kubeadm control plane on test machines, with the packaged images and an S3 server.
 
 use anyhow::{Context, Result};
 use camino::Utf8PathBuf;
@@ -22,7 +22,9 @@ impl Cluster {
         let mut nodes = Vec::new();
         for number in 1..=size {
             let node = Machine::start_node("kubeadm", &network, number, &binaries()?)?;
-            fs_err::copy(image()?, node.file("/root/e2d.oci.tar"))?;
+            for product in ["e2d", "control-plane"] {
+                fs_err::copy(image(product)?, node.file(&format!("/root/{product}.oci.tar")))?;
+            }
             run_command(Command::new("cp").arg("--recursive").arg(repository_path("deploy")).arg(node.file("/root")))?;
             node.write("/root/image.sh", include_str!("../../netns/workloads/image.sh"))?;
             node.write("/root/kubeadm.sh", include_str!("kubeadm.sh"))?;
@@ -96,12 +98,12 @@ fn binaries() -> Result<Vec<Utf8PathBuf>> {
     Ok(binaries)
 }
 
-fn image() -> Result<Utf8PathBuf> {
+fn image(product: &str) -> Result<Utf8PathBuf> {
     let packages = Parts::e2d()?.with_file_name("packages");
     let sums = fs_err::read_to_string(packages.join("SHA256SUMS"))
         .context("build the packages: cargo xtask package --binaries target/debug")?;
 
-    let is_image = |name: &&str| name.starts_with("e2d-") && name.ends_with("x86_64.oci.tar");
+    let is_image = |name: &&str| name.starts_with(product) && name.ends_with("x86_64.oci.tar");
     let archive = sums.split_whitespace().find(is_image).context("SHA256SUMS does not list the image")?;
     Ok(packages.join(archive))
 }

@@ -23,7 +23,9 @@ SystemdCgroup = true
 END
 systemctl restart containerd
 
-ctr --namespace k8s.io images import /root/e2d.oci.tar
+for archive in /root/*.oci.tar; do
+    ctr --namespace k8s.io images import "$archive"
+done
 for name in etcd kube-apiserver kube-controller-manager kube-scheduler; do
     sh /root/image.sh $name <"/usr/bin/$name"
     ctr --namespace k8s.io images tag "localhost/$name:test" "localhost/$name:$version"

@@ -1,5 +1,7 @@
 //! Follows the agent's guide on kubeadm, destroys etcd, and executes the runbook.
 
+mod plugin;
+
 use super::cluster::{Cluster, shell};
 use anyhow::{Context, Result, bail, ensure};
 use e2d_testkit::{S3Server, blocks, wait_for, wait_for_text};
