@@ -7,6 +7,7 @@ mod artifacts;
 mod github;
 mod images;
 mod notes;
+mod plugin;
 
 use crate::out;
 use crate::program::read;
@@ -73,7 +74,7 @@ pub(crate) fn run(workspace: &Workspace, options: &Options) -> Result<ExitCode> 
     let scratch = Utf8Path::from_path(scratch.path()).context("the temporary directory is not UTF-8")?;
     let default = [workspace.target.join("release/packages")];
     let directories = if options.packages.is_empty() { &default[..] } else { &options.packages };
-    let artifacts = Artifacts::collect(directories, scratch.join("artifacts"))?;
+    let mut artifacts = Artifacts::collect(directories, scratch.join("artifacts"))?;
     artifacts::check_complete(&artifacts.names, version, &commit)?;
     let images = images::merge(&artifacts, version, &commit, scratch)?;
 
@@ -81,9 +82,11 @@ pub(crate) fn run(workspace: &Workspace, options: &Options) -> Result<ExitCode> 
         (Some(repository), Some(registry)) if !options.dry_run => {
             let github = GitHub::new(workspace, repository, tag)?;
             let registry = Registry::open(workspace, registry, options.registry_user.as_deref(), scratch)?;
+            plugin::add(&mut artifacts, &workspace.root, &github.url()?, tag)?;
             publish(&github, &registry, &notes, &artifacts, &images)?;
         }
         _ => {
+            plugin::add(&mut artifacts, &workspace.root, "https://github.com/OWNER/NAME", tag)?;
             for name in &artifacts.names {
                 out::data(&format!("would upload {name}"));
             }

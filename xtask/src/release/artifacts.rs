@@ -46,6 +46,19 @@ impl Artifacts {
         fs_err::write(directory.join(CHECKSUMS), lines.concat())?;
         Ok(Self { directory, names })
     }
+
+    /// Adds a file that was written into [`Self::directory`], and returns its checksum.
+    pub(super) fn register(&mut self, name: &str) -> Result<String> {
+        let line = read(Command::new("sha256sum").arg(name).current_dir(&self.directory))?;
+        let checksum = line.split_whitespace().next().context("sha256sum printed nothing")?;
+
+        let path = self.directory.join(CHECKSUMS);
+        let earlier = fs_err::read_to_string(&path)?;
+        fs_err::write(path, format!("{earlier}{checksum}  {name}\n"))?;
+
+        self.names.insert(name.to_owned());
+        Ok(checksum.to_owned())
+    }
 }
 
 /// Checks the files in `directory` against a list of checksums, and prints those that differ.

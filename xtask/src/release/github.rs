@@ -74,10 +74,14 @@ impl<'a> GitHub<'a> {
         })
     }
 
+    pub(super) fn url(&self) -> Result<String> {
+        let url = read(Command::new("gh").args(["api", &format!("repos/{}", self.repository), "--jq", ".html_url"]))?;
+        Ok(url.trim().to_owned())
+    }
+
     /// Returns the URL below which the tag's files can be browsed.
     pub(super) fn source_url(&self) -> Result<String> {
-        let url = read(Command::new("gh").args(["api", &format!("repos/{}", self.repository), "--jq", ".html_url"]))?;
-        Ok(format!("{}/blob/{}", url.trim(), self.tag))
+        Ok(format!("{}/blob/{}", self.url()?, self.tag))
     }
 
     pub(super) fn create_draft(&self, notes: &str) -> Result<()> {
