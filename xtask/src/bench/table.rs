@@ -145,7 +145,7 @@ pub(super) const BENCHMARKS: &[Benchmark] = &[
     },
     Benchmark {
         name: "undo",
-        about: "`control-plane undo` among 100,000 objects, against `e2d keys get` and kubectl",
+        about: "`control-plane undo` and the summary among 100,000 objects, against `e2d keys` and kubectl",
         kind: Kind::Driver("undo-bench"),
         arguments: "{runs}",
         parts: &[Iproute2, Nftables, Etcd36, Kubernetes],

@@ -1,5 +1,6 @@
 //! Runs and measures commands on a local control plane with one controller.
 
+use crate::churn::BATCH;
 use crate::memory::{self, Peaks};
 use crate::objects;
 use anyhow::{Context, Result, ensure};
@@ -68,8 +69,22 @@ impl Cluster {
         Ok(output)
     }
 
-    pub(crate) fn measure(&self, program: &str, arguments: &str) -> Result<Sample> {
-        let script = format!("{}; exec {program} {arguments}", self.setup);
+    /// Runs the operations in order, in transactions of [`BATCH`], or in any order with several `clients`.
+    pub(crate) fn transact(&self, operations: impl Iterator<Item = String>, clients: u8) -> Result<()> {
+        self.write("operations", operations)?;
+
+        self.shell(&format!(
+            "split --lines={BATCH} --suffix-length=4 operations batch-
+            echo batch-* | xargs --max-procs={clients} --max-args=1 sh -c '(echo; cat $0; echo; echo) | etcdctl txn >/dev/null'
+            rm operations batch-*"
+        ))?;
+        self.wait_for_backups()
+    }
+
+    /// `path` is a program's name or absolute path.
+    pub(crate) fn measure(&self, path: &str, arguments: &str) -> Result<Sample> {
+        let program = path.rsplit('/').next().unwrap_or(path);
+        let script = format!("{}; exec '{path}' {arguments}", self.setup);
         let mut memory = Peaks::default();
 
         let started = Instant::now();

@@ -1,9 +1,11 @@
-//! Compares `control-plane undo` with `e2d keys get` and `kubectl create`, in a local control plane with 100,000
-//! objects. Run it with `cargo xtask bench undo`.
+//! Compares `control-plane undo` with `e2d keys get` and `kubectl create`, and `history --summary` with `e2d keys log`,
+//! in a local control plane with 100,000 objects. Run it with `cargo xtask bench undo`.
 //!
 //! It fails if an object does not come back, but never because of a time or a size. When run directly, it measures
-//! `E2D_TEST_BIN`, which must be an absolute path, and the `control-plane` beside it.
+//! `E2D_TEST_BIN`, which must be an absolute path, and the `control-plane` beside it. If `E2D_TEST_PREVIOUS` is the
+//! absolute path of an earlier release's `control-plane`, it measures that one's undos too.
 
+mod churn;
 mod cluster;
 mod memory;
 mod objects;
@@ -16,6 +18,7 @@ use cluster::{Cluster, Sample, TIMEOUT};
 use e2d_testkit::wait_for;
 use e2d_tests_kube::print_measurement;
 use jiff::Timestamp;
+use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 /// Default number of runs for a single object. The first argument overrides it.
@@ -24,6 +27,12 @@ const BACKGROUND_OBJECTS: usize = 100_000;
 const WINDOW_OBJECTS: usize = 5_000;
 /// Separates the start of the window from the changes on either side.
 const WINDOW_MARGIN: Duration = Duration::from_secs(1);
+
+/// A `control-plane` binary.
+struct Version {
+    label: &'static str,
+    path: String,
+}
 
 fn main() -> Result<()> {
     let runs = std::env::args().nth(1).map_or(Ok(RUNS), |text| text.parse()).context("usage: undo-bench [RUNS]")?;
@@ -34,8 +43,11 @@ fn main() -> Result<()> {
     populate(&cluster, runs)?;
     print_measurement("setup", &format_args!("{:.0?}", started.elapsed()));
 
-    undo_single_objects(&cluster, runs)?;
-    undo_window(&cluster)?;
+    let mut versions = vec![Version { label: "undo", path: "control-plane".into() }];
+    versions.extend(std::env::var("E2D_TEST_PREVIOUS").map(|path| Version { label: "previous undo", path }));
+    undo_single_objects(&cluster, runs, &versions)?;
+    undo_window(&cluster, &versions)?;
+    summarize_a_day(&cluster, runs)?;
 
     cluster.stop()?;
     print_measurement("whole benchmark", &format_args!("{:.0?}", started.elapsed()));
@@ -46,54 +58,50 @@ fn populate(cluster: &Cluster, runs: usize) -> Result<()> {
     cluster.write("single.json", (0..runs).map(objects::config_map))?;
     cluster.shell("kubectl create namespace single; kubectl create -n single -f single.json")?;
 
-    // etcd allows 128 operations in a transaction.
-    cluster.write("puts", (0..BACKGROUND_OBJECTS).map(objects::put_widget))?;
-    cluster.shell(
-        "split --lines=128 puts puts-
-        echo puts-* | xargs --max-procs=3 --max-args=1 sh -c '(echo; cat $0; echo; echo) | etcdctl txn >/dev/null'
-        rm puts*",
-    )?;
-
+    cluster.transact((0..BACKGROUND_OBJECTS).map(objects::put_widget), 3)?;
     let stored = cluster.etcdctl(&format!("get --prefix {} --limit=1", objects::WIDGETS))?;
     ensure!(stored["count"] == BACKGROUND_OBJECTS, "etcd has {} of {BACKGROUND_OBJECTS} objects", stored["count"]);
 
-    cluster.wait_for_backups()?;
     cluster.shell("control-plane local snapshot")?;
     Ok(())
 }
 
-fn undo_single_objects(cluster: &Cluster, runs: usize) -> Result<()> {
+fn undo_single_objects(cluster: &Cluster, runs: usize, versions: &[Version]) -> Result<()> {
     let before = cluster.config_maps("single")?;
     ensure!(before.len() == runs, "kubectl created {} of {runs} objects", before.len());
 
     let mut gets = Vec::new();
-    let mut bare = Vec::new();
-    let mut with_revision = Vec::new();
+    let mut undos = BTreeMap::<String, Vec<Sample>>::new();
     for number in 0..runs {
         let name = objects::name(number);
         let key = format!("/registry/configmaps/single/{name}");
         let undo = format!("undo --local --yes -n single configmap/{name}");
 
-        let revision = cluster.delete(&key)?;
-        let get = cluster.measure("e2d", &format!("keys get {key} --revision {revision}"))?;
-        ensure!(get.output.contains(&name), "`e2d keys get` did not print {name}");
-        gets.push(get);
+        for Version { label, path } in versions {
+            let revision = cluster.delete(&key)?;
+            let get = cluster.measure("e2d", &format!("keys get {key} --revision {revision}"))?;
+            ensure!(get.output.contains(&name), "`e2d keys get` did not print {name}");
+            gets.push(get);
 
-        bare.push(cluster.measure("control-plane", &undo)?);
-        cluster.verify("single", &before)?;
+            let bare = cluster.measure(path, &undo)?;
+            undos.entry(format!("one object, {label}")).or_default().push(bare);
+            cluster.verify("single", &before)?;
 
-        let revision = cluster.delete(&key)?;
-        with_revision.push(cluster.measure("control-plane", &format!("{undo} --revision {revision}"))?);
-        cluster.verify("single", &before)?;
+            let revision = cluster.delete(&key)?;
+            let with_revision = cluster.measure(path, &format!("{undo} --revision {revision}"))?;
+            undos.entry(format!("one object, {label} --revision")).or_default().push(with_revision);
+            cluster.verify("single", &before)?;
+        }
     }
 
     report("one object, e2d keys get", &gets);
-    report_undo("one object, undo", &bare, &gets);
-    report_undo("one object, undo --revision", &with_revision, &gets);
+    for (name, samples) in &undos {
+        report_against(name, samples, &gets);
+    }
     Ok(())
 }
 
-fn undo_window(cluster: &Cluster) -> Result<()> {
+fn undo_window(cluster: &Cluster, versions: &[Version]) -> Result<()> {
     cluster.write("window.json", (0..WINDOW_OBJECTS).map(objects::config_map))?;
     cluster.shell("kubectl create namespace window")?;
     let create = [cluster.measure("kubectl", "create -n window -f window.json")?];
@@ -102,20 +110,54 @@ fn undo_window(cluster: &Cluster) -> Result<()> {
     let before = cluster.config_maps("window")?;
     ensure!(before.len() == WINDOW_OBJECTS, "kubectl created {} of {WINDOW_OBJECTS} objects", before.len());
 
+    for Version { label, path } in versions {
+        // Otherwise each version would read the deltas of those before it.
+        cluster.shell("control-plane local snapshot")?;
+        let since = start_window(cluster)?;
+
+        // One request deletes them all, each in its own revision. On a slow disk, it times out and has to be repeated.
+        let delete = format!("kubectl delete --raw '{}' >/dev/null", objects::config_maps_url("window"));
+        wait_for(TIMEOUT, "the objects to be deleted", || cluster.shell(&delete))?;
+        ensure!(cluster.config_maps("window")?.is_empty(), "some objects were not deleted");
+        cluster.wait_for_backups()?;
+
+        let undo = [cluster.measure(path, &format!("undo --local --yes -n window --since {since:.0}"))?];
+        cluster.verify("window", &before)?;
+        report_against(&format!("{WINDOW_OBJECTS} objects, {label} --since"), &undo, &create);
+    }
+    Ok(())
+}
+
+fn summarize_a_day(cluster: &Cluster, runs: usize) -> Result<()> {
+    cluster.shell("control-plane local snapshot")?;
+    let since = start_window(cluster)?;
+
+    cluster.transact(churn::operations(), 1)?;
+    cluster.delete(&format!("/registry/configmaps/single/{}", objects::name(0)))?;
+
+    let mut logs = Vec::new();
+    let mut summaries = Vec::new();
+    for _ in 0..runs {
+        logs.push(cluster.measure("e2d", &format!("keys log --since {since:.0} >/dev/null"))?);
+
+        let summary = cluster.measure("control-plane", &format!("history --local --summary --since {since:.0}"))?;
+        let has_only_the_mistake = summary.output.matches("undo:").count() == 1 && summary.output.contains("single");
+        ensure!(has_only_the_mistake, "{}", summary.output);
+        summaries.push(summary);
+    }
+
+    report("a day, e2d keys log", &logs);
+    report_against("a day, history --summary", &summaries, &logs);
+    Ok(())
+}
+
+/// Returns a time that separates the changes so far from all later ones.
+fn start_window(cluster: &Cluster) -> Result<Timestamp> {
     cluster.wait_for_backups()?;
+
     let since = Timestamp::now() + WINDOW_MARGIN;
     std::thread::sleep(2 * WINDOW_MARGIN);
-
-    // One request deletes them all, each in its own revision. On a slow disk, it times out and has to be repeated.
-    let delete = format!("kubectl delete --raw '{}' >/dev/null", objects::config_maps_url("window"));
-    wait_for(TIMEOUT, "the objects to be deleted", || cluster.shell(&delete))?;
-    ensure!(cluster.config_maps("window")?.is_empty(), "some objects were not deleted");
-    cluster.wait_for_backups()?;
-
-    let undo = [cluster.measure("control-plane", &format!("undo --local --yes -n window --since {since:.0}"))?];
-    cluster.verify("window", &before)?;
-    report_undo(&format!("{WINDOW_OBJECTS} objects, undo --since"), &undo, &create);
-    Ok(())
+    Ok(since)
 }
 
 fn report(name: &str, samples: &[Sample]) {
@@ -129,7 +171,7 @@ fn report(name: &str, samples: &[Sample]) {
     );
 }
 
-fn report_undo(name: &str, samples: &[Sample], baseline: &[Sample]) {
+fn report_against(name: &str, samples: &[Sample], baseline: &[Sample]) {
     report(name, samples);
 
     let child = samples.iter().map(|sample| sample.memory.largest_child).fold(0.0, f64::max);

@@ -26,6 +26,10 @@ pub(crate) fn config_maps_url(namespace: &str) -> String {
 
 /// Returns a line for `etcdctl txn`. Every second object has an owner, because `undo` has to follow those references.
 pub(crate) fn put_widget(number: usize) -> String {
+    put_widget_with_status(number, 0)
+}
+
+pub(crate) fn put_widget_with_status(number: usize, checks: usize) -> String {
     let namespace = format!("team-{}", number / WIDGETS_PER_NAMESPACE);
     let key = format!("{WIDGETS}{namespace}/{}", name(number));
 
@@ -39,7 +43,8 @@ pub(crate) fn put_widget(number: usize) -> String {
     let common = r#""creationTimestamp":"2026-01-01T00:00:00Z","labels":{"app":"bench"}"#;
     let metadata = format!(r#"{{{common},{},"namespace":"{namespace}"{owner}}}"#, name_and_uid(number));
 
-    format!(r#"put {key} '{{{kind},"metadata":{metadata},"spec":{{"settings":"{}"}}}}'"#, settings(number))
+    let content = format!(r#""spec":{{"settings":"{}"}},"status":{{"checks":{checks}}}"#, settings(number));
+    format!(r#"put {key} '{{{kind},"metadata":{metadata},{content}}}'"#)
 }
 
 fn name_and_uid(number: usize) -> String {
@@ -47,7 +52,7 @@ fn name_and_uid(number: usize) -> String {
 }
 
 /// Mixes fixed text with digests, so that the backups are not unrealistically small.
-fn settings(number: usize) -> String {
+pub(crate) fn settings(number: usize) -> String {
     let mut hasher = DefaultHasher::new();
     let mut entries = Vec::new();
 
