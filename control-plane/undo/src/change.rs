@@ -10,9 +10,10 @@ pub(crate) mod edits;
 mod tests;
 
 use crate::backups::Moment;
+use crate::document::{self, is_kubernetes};
 use crate::name::{Name, SYSTEM_NAMESPACE, TEMPORARY_PREFIX};
-use crate::timeline::Edit;
 use crate::timeline::graph::Graph;
+use crate::timeline::{Edit, Timeline};
 use anyhow::Result;
 
 const TRANSIENT_RESOURCES: [&str; 10] = [
@@ -31,6 +32,7 @@ const TRANSIENT_RESOURCES: [&str; 10] = [
 const PRUNED_RESOURCES: [&str; 4] = ["controllerrevisions", "endpointslices", "jobs", "replicasets"];
 /// The field managers of `control-plane`, apart from that of an undo.
 const OWN_MANAGERS: [&str; 2] = ["control-plane", "control-plane-addons"];
+pub(crate) const UNDO_MANAGER: &str = "control-plane-undo";
 /// Starts the name of each namespace in which `control-plane verify` runs.
 const VERIFY_PREFIX: &str = "control-plane-verify-";
 
@@ -55,7 +57,7 @@ pub(crate) enum Action<'a> {
 pub(crate) enum Cause {
     /// A request at this moment made the change, or led to it. Its window selects it.
     Request(Moment),
-    /// It may not be a person's, for this reason. Its kind or name selects it.
+    /// It may not be a person's, for this reason. Its name selects it, and so does its kind unless it is a creation.
     Doubtful(&'static str),
     /// A program keeps rewriting the object. Its name selects it.
     Program,
@@ -72,6 +74,15 @@ pub(crate) fn for_each<'a>(graph: &Graph<'a>, each: Visitor<'a, '_>) -> Result<(
     edits::for_each(graph.timeline, each)?;
     creations::for_each(graph, each)?;
     deletions::for_each(graph, each)
+}
+
+/// Returns the objects that somebody other than Kubernetes gave another owner, whose deletion would delete them.
+pub(crate) fn adopted<'a>(timeline: &'a Timeline<'_>) -> Vec<&'a Name> {
+    let is_by_request = |name: &Name, span| {
+        let managers = timeline.document(name, span).map(|object| document::managers_of_owners(&object));
+        !is_usually_routine(name) && managers.is_ok_and(|managers| !managers.iter().all(|one| is_kubernetes(one)))
+    };
+    timeline.adoptions.iter().filter(|(name, span)| is_by_request(name, **span)).map(|(name, _)| name).collect()
 }
 
 /// Returns whether Kubernetes or `control-plane` creates and deletes such objects all day.

@@ -3,10 +3,10 @@
 use crate::backups::Moment;
 use crate::catalog::{self, Epoch};
 use crate::change::edits::Author;
-use crate::change::{self, Action, Cause, Change};
+use crate::change::{self, Action, Cause, Change, UNDO_MANAGER};
 use crate::code::is_not_covered;
-use crate::timeline::Timeline;
 use crate::timeline::graph::Graph;
+use crate::timeline::{Stall, Timeline};
 use crate::{Backups, Commands, Filter, Keyring, Name, Point, Window, objects};
 use anyhow::Result;
 use e2d_terminal::output::note;
@@ -39,6 +39,9 @@ pub struct Item {
     objects: Vec<Name>,
     /// The command that previews the undo of the whole burst.
     command: String,
+    /// Whether an earlier undo made edits in the burst, so that the command would bring its mistake back.
+    #[serde(skip)]
+    has_undo: bool,
 }
 
 /// Returns the bursts, oldest first.
@@ -124,8 +127,9 @@ type Requests<'a> = BTreeMap<Moment, Vec<Change<'a>>>;
 
 fn bursts(timeline: &Timeline<'_>, query: &Query<'_>) -> Result<Vec<Item>> {
     let mut requests = Requests::new();
-    let mut doubtful_writes = Requests::new();
+    let mut doubtful_edits = Requests::new();
     let mut doubtful_deletions = 0;
+    let mut older = BTreeSet::new();
     let mut by_programs = Vec::new();
 
     change::for_each(&Graph::new(timeline), &mut |change| {
@@ -134,17 +138,19 @@ fn bursts(timeline: &Timeline<'_>, query: &Query<'_>) -> Result<Vec<Item>> {
             _ if !query.filter.matches_name(change.name) || (query.only_deletions && !is_deletion) => {}
             Cause::Request(root) => requests.entry(root).or_default().push(change),
             Cause::Doubtful(_) if is_deletion => doubtful_deletions += 1,
-            Cause::Doubtful(_) => doubtful_writes.entry(change.moment).or_default().push(change),
+            Cause::Doubtful(_) if matches!(change.action, Action::Created) => drop(older.insert(change.name)),
+            Cause::Doubtful(_) => doubtful_edits.entry(change.moment).or_default().push(change),
             Cause::Program => by_programs.push(change),
             Cause::Routine | Cause::System => {}
         }
     })?;
     report_left_out(query, doubtful_deletions, &by_programs.iter().map(|change| change.name).collect());
+    report_doubts(timeline, query, &older);
 
     by_programs.sort_by_key(|change| change.moment);
     let grouping = Grouping { timeline, query, by_programs };
     let mut items = grouping.group(&requests)?;
-    items.extend(grouping.group(&doubtful_writes)?);
+    items.extend(grouping.group(&doubtful_edits)?);
     items.sort_by_key(|item| item.first_revision);
     Ok(items)
 }
@@ -158,6 +164,24 @@ fn report_left_out(query: &Query<'_>, doubtful_deletions: usize, rewritten: &BTr
     if let Some(first) = rewritten.first() {
         let command = query.commands.control_plane("history", &first.arguments(), &["--diff"]);
         note(&format!("left out what programs keep rewriting in {}; see {command}", first_few(rewritten.iter())));
+    }
+}
+
+fn report_doubts(timeline: &Timeline<'_>, query: &Query<'_>, older: &BTreeSet<&Name>) {
+    if !older.is_empty() {
+        let names = first_few(older.iter());
+        note(&format!("left out objects that are older than their backup, and may have been restored: {names}"));
+    }
+
+    let mut adopted = change::adopted(timeline);
+    adopted.retain(|name| query.filter.matches_name(name) && !query.only_deletions);
+    if let Some(first) = adopted.first() {
+        let command = query.commands.control_plane("history", &first.arguments(), &["--diff"]);
+        note(&format!("left out the new owners of {}; see {command}", first_few(adopted.iter())));
+    }
+
+    for Stall { began, ended } in &timeline.stalls {
+        note(&format!("the backups were stalled from {began:.0}, so the changes until {ended:.0} have that time"));
     }
 }
 
@@ -178,6 +202,7 @@ impl Grouping<'_> {
             let until = moments.iter().map(|moment| last_needed_revision(**moment, &requests[*moment])).max();
             let window = Window { after: moments[0].revision - 1, until: until.unwrap_or_default() };
             let command = command(&changes, window, &self.programs_in(window, &changes)?, self.query);
+            let has_undo = self.managers(changes.iter().copied())?.contains(UNDO_MANAGER);
 
             for wanted in ["deleted", "changed", "created"] {
                 let mut seen = BTreeSet::new();
@@ -195,6 +220,7 @@ impl Grouping<'_> {
                     namespaces: objects.iter().filter_map(Name::scope).cloned().collect(),
                     objects,
                     command: command.clone(),
+                    has_undo,
                 });
             }
         }
@@ -279,7 +305,8 @@ fn command(changes: &[&Change<'_>], window: Window, programs: &BTreeSet<String>,
 pub fn describe(items: &[Item]) -> String {
     let paragraphs = items.chunk_by(|one, next| one.command == next.command).map(|burst| {
         let lines: String = burst.iter().map(Item::describe).collect();
-        format!("{lines}  undo: `{}`\n", burst[0].command)
+        let origin = if burst[0].has_undo { "  These include the changes of an earlier undo.\n" } else { "" };
+        format!("{lines}{origin}  undo: `{}`\n", burst[0].command)
     });
     paragraphs.collect::<Vec<_>>().join("\n")
 }

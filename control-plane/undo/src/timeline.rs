@@ -10,7 +10,7 @@ pub(crate) mod graph;
 use crate::backups::{Backups, Event, LogQuery, Moment};
 use crate::change::edits::{self, Author};
 use crate::document::{self, quick};
-use crate::name::{CLAIMS, Name, PREFIX, VOLUMES};
+use crate::name::{CLAIMS, Name, PREFIX, SYSTEM_NAMESPACE, VOLUMES};
 use crate::object::{Header, Object};
 use crate::spool::{Span, Spool};
 use crate::{Keyring, Point, Window, change};
@@ -24,6 +24,8 @@ use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 const NODE_LEASES: &str = "kube-node-lease";
 /// The duration of those Leases.
 const MAX_SILENCE: SignedDuration = SignedDuration::from_secs(40);
+/// A change is normally backed up within this time, even if the clocks differ.
+pub(crate) const MAX_BACKUP_DELAY: SignedDuration = SignedDuration::from_secs(30);
 
 /// A hash of a UID. That of an unreadable object is the hash of the empty string.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -72,6 +74,14 @@ pub(crate) struct Edit {
     pub(crate) after: Span,
 }
 
+/// Changes that were backed up late, and so all have that time.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Stall {
+    /// When the first of them was made.
+    pub(crate) began: Timestamp,
+    pub(crate) ended: Timestamp,
+}
+
 pub(crate) type Selects<'a> = &'a dyn Fn(&Name) -> bool;
 
 pub(crate) struct Timeline<'a> {
@@ -79,6 +89,9 @@ pub(crate) struct Timeline<'a> {
     /// When each object first appeared, in order. One that was deleted and restored in the window is not new.
     pub(crate) creations: Vec<(Name, Moment)>,
     pub(crate) edits: BTreeMap<Name, Vec<Edit>>,
+    /// The value with which each object last gained an owner.
+    pub(crate) adoptions: BTreeMap<Name, Span>,
+    pub(crate) stalls: Vec<Stall>,
     /// When each deletion began, in order. For one that began before the window, when it ended.
     pub(crate) deletions: Vec<(Name, Moment)>,
     /// The revisions that deleted a Node whose kubelet had stopped reporting.
@@ -89,6 +102,8 @@ pub(crate) struct Timeline<'a> {
     versions: BTreeMap<Name, Vec<Version>>,
     /// When each Node's Lease was last renewed in the window.
     heartbeats: BTreeMap<String, Timestamp>,
+    /// The backup time of the last renewal of a Lease in `kube-system`.
+    last_renewal: Option<Timestamp>,
     /// The versions up to this revision may be needed to undo a deletion.
     pinned_until: i64,
     keyring: &'a Keyring,
@@ -100,12 +115,15 @@ impl<'a> Timeline<'a> {
             window: Window { after: revision, until: revision },
             creations: Vec::new(),
             edits: BTreeMap::new(),
+            adoptions: BTreeMap::new(),
+            stalls: Vec::new(),
             deletions: Vec::new(),
             deletions_of_silent_nodes: BTreeSet::new(),
             rollback: None,
             spool: Spool::new()?,
             versions: BTreeMap::new(),
             heartbeats: BTreeMap::new(),
+            last_renewal: None,
             pinned_until: revision,
             keyring,
         })
@@ -156,7 +174,7 @@ impl<'a> Timeline<'a> {
             Event::Restore(restored) if restored >= self.window.until => return Ok(()),
             Event::Restore(_) => self.rollback = Some(moment.revision),
             Event::Put { name, .. } | Event::Delete(name) if name.resource == "events" => {}
-            Event::Put { name, is_new: false, .. } if name.resource == "leases" => self.renew(name, moment),
+            Event::Put { name, is_new: false, stored } if name.resource == "leases" => self.renew(name, moment, stored),
             Event::Put { name, stored, .. } => self.put(name, moment, stored)?,
             Event::Delete(name) => self.delete(name, moment),
         }
@@ -165,10 +183,27 @@ impl<'a> Timeline<'a> {
         Ok(())
     }
 
-    fn renew(&mut self, lease: Name, moment: Moment) {
-        if lease.namespace.as_deref() == Some(NODE_LEASES) {
-            self.heartbeats.insert(lease.name, moment.time);
+    fn renew(&mut self, lease: Name, moment: Moment, stored: &[u8]) {
+        match lease.namespace.as_deref() {
+            Some(NODE_LEASES) => drop(self.heartbeats.insert(lease.name, moment.time)),
+            Some(SYSTEM_NAMESPACE) => {
+                self.stalls.extend(self.stall(&lease, moment, stored));
+                self.last_renewal = Some(moment.time);
+            }
+            _ => {}
         }
+    }
+
+    /// The control plane renews its Leases every few seconds, and each renewal has the time at which it was made.
+    fn stall(&self, lease: &Name, moment: Moment, stored: &[u8]) -> Option<Stall> {
+        let is_long_before = |time: Timestamp| moment.time.duration_since(time) > MAX_BACKUP_DELAY;
+        if !self.last_renewal.is_none_or(is_long_before) {
+            return None;
+        }
+
+        let renewal = document::parse(&self.keyring.decrypt(lease, stored).ok()?).ok()?;
+        let began = renewal["spec"]["renewTime"].as_str()?.parse().ok()?;
+        is_long_before(began).then_some(Stall { began, ended: moment.time })
     }
 
     fn put(&mut self, name: Name, moment: Moment, stored: &[u8]) -> Result<()> {
@@ -176,6 +211,13 @@ impl<'a> Timeline<'a> {
         let version = self.version(moment.revision, stored, &plain)?;
 
         let previous = self.at(&name, moment.revision).filter(|previous| previous.state == State::Live).cloned();
+        let gains_owner = previous.as_ref().is_some_and(|previous| {
+            previous.uid == version.uid && version.parents.iter().any(|parent| !previous.parents.contains(parent))
+        });
+        if gains_owner {
+            self.adoptions.insert(name.clone(), version.span);
+        }
+
         match previous {
             // An undo replaces an object with one write.
             Some(previous) if previous.uid != version.uid => self.add_deletion(&name, moment),

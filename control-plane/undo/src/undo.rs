@@ -97,6 +97,8 @@ pub struct Undo<'a> {
     /// What the backups cannot tell about the past objects.
     caveat: Option<String>,
     pin: Pin,
+    /// etcd's revision before the undo's first write to a selected object.
+    wrote_after: Option<i64>,
     /// The revisions during which the undo wrote.
     written: Window,
     request: Request,
@@ -140,6 +142,7 @@ impl<'a> Undo<'a> {
             range,
             caveat,
             pin,
+            wrote_after: None,
             written,
             request,
             cluster,
@@ -175,9 +178,10 @@ impl<'a> Undo<'a> {
             note(&format!("if this is interrupted, finish it with {}", self.confirmation()));
         }
 
-        let after = self.cluster.etcd.revision().await?;
         let applied = Box::pin(self.apply()).await;
-        if let Ok(until) = self.cluster.etcd.revision().await {
+        if let Some(after) = self.wrote_after
+            && let Ok(until) = self.cluster.etcd.revision().await
+        {
             self.written = Window { after, until };
         }
 
@@ -200,9 +204,14 @@ impl<'a> Undo<'a> {
             let names = steps.iter().flat_map(Step::names);
             repaired_early = names.map(|name| (name.clone(), self.plan.verdicts[name].clone())).collect();
 
-            self.take(&steps).await?;
+            if !steps.is_empty() {
+                self.begin_writing().await?;
+                self.take(&steps).await?;
+            }
             Box::pin(self.reset_garbage_collector()).await?;
         }
+
+        self.begin_writing().await?;
 
         // Rescues come first, because a restored operator would finalize whatever is still marked for deletion.
         Box::pin(rescue::apply(&self.cluster, &self.world, &self.plan)).await?;
@@ -225,6 +234,14 @@ impl<'a> Undo<'a> {
             );
         }
         Box::pin(self.restore_webhooks(held)).await
+    }
+
+    /// An edit that only removes fields has no manager, so a take-back covers as few revisions as it can.
+    async fn begin_writing(&mut self) -> Result<()> {
+        if self.wrote_after.is_none() {
+            self.wrote_after = Some(self.cluster.etcd.revision().await?);
+        }
+        Ok(())
     }
 
     async fn take(&self, steps: &[Step]) -> Result<()> {

@@ -4,14 +4,11 @@ use super::{Action, Cause, Change, OWN_MANAGERS, Visitor, is_own, is_transient};
 use crate::backups::Moment;
 use crate::document::{self, is_kubernetes};
 use crate::name::{Name, SYSTEM_NAMESPACE};
-use crate::timeline::Version;
 use crate::timeline::graph::Graph;
+use crate::timeline::{MAX_BACKUP_DELAY, Version};
 use anyhow::Result;
-use jiff::SignedDuration;
 
 const PROVISIONED_BY: &str = "pv.kubernetes.io/provisioned-by";
-/// The usual limit of the time from an object's `creationTimestamp` to its backup.
-const MAX_DELAY: SignedDuration = SignedDuration::from_secs(30);
 
 pub(super) fn for_each<'a>(graph: &Graph<'a>, each: Visitor<'a, '_>) -> Result<()> {
     for (name, moment) in &graph.timeline.creations {
@@ -50,6 +47,10 @@ fn classify(graph: &Graph<'_>, name: &Name, version: &Version, moment: Moment) -
         return Ok(Cause::Routine);
     }
 
-    let is_older = object.created.is_some_and(|created| moment.time.duration_since(created) > MAX_DELAY);
-    Ok(if is_older { Cause::Doubtful("it is older, so an undo may have restored it") } else { Cause::Request(moment) })
+    let is_older = object.created.is_some_and(|created| moment.time.duration_since(created) > MAX_BACKUP_DELAY);
+    Ok(if is_older {
+        Cause::Doubtful("it is older than its backup, so an undo may have restored it")
+    } else {
+        Cause::Request(moment)
+    })
 }

@@ -203,6 +203,15 @@ impl Merge {
         };
         let (base, target, live) = (labels(lists.base), labels(lists.target), labels(lists.live));
 
+        // A change of an item's key, such as a mount path, looks like a removal and an addition.
+        let is_key_changed_again = has_own_item(&target, &base, &live)
+            && has_own_item(&base, &target, &live)
+            && has_own_item(&live, &base, &target);
+        if is_key_changed_again {
+            self.conflicts.push(at.path.clone());
+            return lists.live.cloned().unwrap_or_default();
+        }
+
         let mut merged = Vec::new();
         for wanted in self.order(at, &base, &target, &live) {
             let sides = lists.select(|list| list.iter().find(|item| label(item, keys) == wanted));
@@ -244,6 +253,10 @@ impl Merge {
         }
         order
     }
+}
+
+fn has_own_item(labels: &[String], one: &[String], other: &[String]) -> bool {
+    labels.iter().any(|label| !one.contains(label) && !other.contains(label))
 }
 
 /// An absent object counts as an empty one, unless that would hide a change or create half of a structure.

@@ -1,8 +1,8 @@
 //! Finds deletions in the backups' log of changes.
 
-use super::revert::FIELD_MANAGER;
 use crate::Point;
 use crate::backups::{Event, LogQuery, Moment};
+use crate::change::UNDO_MANAGER;
 use crate::change::edits::{Author, author};
 use crate::name::common_prefix;
 use crate::object::{Header, Object};
@@ -94,7 +94,7 @@ pub(super) fn is_edit(keyring: &Keyring, name: &Name, old: &[u8], new: &[u8]) ->
     let (Ok(old), Ok(new)) = (keyring.decrypt(name, old), keyring.decrypt(name, new)) else { return true };
 
     let uid = |plain| Header::read(plain).map(|header| header.uid);
-    let is_mistake = |author: Author| author != Author::Kubernetes && !author.is(FIELD_MANAGER);
+    let is_mistake = |author: Author| author != Author::Kubernetes && !author.is(UNDO_MANAGER);
     uid(&old) == uid(&new) && author(name, &old, &new).is_some_and(is_mistake)
 }
 

@@ -61,6 +61,7 @@ pub(super) async fn refresh(
     world.now = Timestamp::now();
     world.live = live(cluster, world).await?;
     world.dependents = remove::dependents(cluster, world).await?;
+    world.edited_since = remove::edited_since(cluster, values, world).await?;
     world.marked = operators::marked(cluster, world).await?;
     world.claim_users = replace::claim_users(cluster, world).await?;
     revert::observe(cluster, values, world).await?;

@@ -1,13 +1,13 @@
 //! Reads the objects that a mistake changed from the backups.
 
 use super::plan::World;
-use super::request::Range;
+use super::request::{Range, When};
 use super::select::{self, LeftOut, Selection};
 use super::values::Values;
 use super::{Cluster, Request, operators, refused, storage};
 use crate::name::{VOLUMES, system_namespace};
-use crate::timeline::{Selects, Timeline, Uid};
-use crate::{Backups, Name, Window};
+use crate::timeline::{Selects, Stall, Timeline, Uid};
+use crate::{Backups, Name, Window, catalog};
 use anyhow::Result;
 use e2d_terminal::output::note;
 use std::collections::BTreeMap;
@@ -67,6 +67,7 @@ impl<'a> Reader<'a> {
         if let Range::Window(window) = self.range {
             timeline.read_changes(&self.backups, Some(window.until), selects).await?;
             self.check_window(&timeline, window)?;
+            self.check_times(&timeline, window)?;
         }
         self.check_cluster(&timeline).await?;
 
@@ -117,6 +118,19 @@ impl<'a> Reader<'a> {
         } else {
             format!("for the rest of the window, run {}", self.request.preview(Range::Window(usable), &[]))
         };
+        Err(refused(message, &hint))
+    }
+
+    /// A time selects by the time of the backup, so after a stall it would also select much older changes.
+    fn check_times(&self, timeline: &Timeline<'_>, window: Window) -> Result<()> {
+        let When::Times { since, .. } = &self.request.when else { return Ok(()) };
+        let Some(Stall { began, ended }) = timeline.stalls.first() else { return Ok(()) };
+        if catalog::past_time(since).is_some_and(|since| since <= *began) {
+            return Ok(());
+        }
+
+        let message = format!("the backups were stalled until {ended:.0}, so the window has changes since {began:.0}");
+        let hint = format!("preview all of them with {}", self.request.preview(Range::Window(window), &[]));
         Err(refused(message, &hint))
     }
 

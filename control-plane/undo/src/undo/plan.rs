@@ -20,6 +20,7 @@ pub(super) use warnings::warnings;
 use super::Options;
 use super::allocators::{NodePorts, ip_name};
 use super::operators::UpdatePermission;
+use crate::document::FieldChange;
 use crate::name::CLAIMS;
 use crate::object::{Details, Object};
 use crate::timeline::Uid;
@@ -43,6 +44,10 @@ pub(super) struct World {
     pub(super) past: BTreeMap<Name, Object>,
     /// How a past object differs from what the operator may expect.
     pub(super) remarks: BTreeMap<Name, String>,
+    /// What the selection knows about an object that the operator should.
+    pub(super) cautions: BTreeMap<Name, BTreeSet<String>>,
+    /// From the last values of a deleted object to those without its selected edits.
+    pub(super) restored_fields: BTreeMap<Name, Vec<FieldChange>>,
     /// The objects to remove.
     pub(super) created: BTreeMap<Name, Object>,
     /// The objects that existed before the window, if there are any to remove.
@@ -71,6 +76,8 @@ pub(super) struct World {
     /// The edited and the newer objects that have Argo CD as a field manager.
     pub(super) applied_by_argo: BTreeSet<Name>,
     pub(super) edits: BTreeMap<Name, Edit>,
+    /// The objects to remove that somebody has edited since the window.
+    pub(super) edited_since: BTreeSet<Name>,
     /// Those of all live objects, if there are any to remove.
     pub(super) dependents: Dependents,
     /// The terminating custom resources that wait for an operator.

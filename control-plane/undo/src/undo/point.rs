@@ -80,7 +80,7 @@ async fn at_time(cluster: &Cluster, request: &Request, text: &str) -> Result<Cho
     let Some(time) = catalog::past_time(text).filter(|_| is_not_covered(&error)) else { return Err(error) };
 
     for epoch in catalog::epochs(&backups).await?.iter().filter(|epoch| epoch.began_by(time)) {
-        if let Some(choice) = kept::find(cluster, request, epoch, Some(time)).await? {
+        if let Some(choice) = kept::find(cluster, request, epoch, Some(time), &kept::Named::new()).await? {
             return Ok(choice);
         }
     }

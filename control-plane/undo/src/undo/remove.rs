@@ -1,7 +1,8 @@
 //! Removes created objects through the API server, so that finalizers and the garbage collector do their work.
 
 use super::plan::{Dependent, Dependents, Plan, World};
-use super::{Cluster, api, changed};
+use super::values::Values;
+use super::{Cluster, api, changed, deletions};
 use crate::Name;
 use crate::code::Code;
 use crate::e2d_api::StoredKey;
@@ -10,6 +11,7 @@ use crate::object::Header;
 use anyhow::Result;
 use http::Method;
 use serde_json::json;
+use std::collections::BTreeSet;
 
 /// Reads [`World::dependents`].
 pub(super) async fn dependents(cluster: &Cluster, world: &World) -> Result<Dependents> {
@@ -35,6 +37,20 @@ pub(super) async fn dependents(cluster: &Cluster, world: &World) -> Result<Depen
     };
     cluster.etcd.objects(PREFIX, &mut add).await?;
     Ok(dependents)
+}
+
+/// Reads [`World::edited_since`].
+pub(super) async fn edited_since(cluster: &Cluster, values: &Values, world: &World) -> Result<BTreeSet<Name>> {
+    let mut edited = BTreeSet::new();
+    let mut compare = |name: Name, live: &StoredKey| {
+        let created = values.get(&name).unwrap_or_default();
+        if deletions::is_edit(&cluster.keyring, &name, &created, &live.value) {
+            edited.insert(name);
+        }
+    };
+
+    cluster.etcd.get_many(&world.created.keys().cloned().collect(), &mut compare).await?;
+    Ok(edited)
 }
 
 pub(super) async fn apply(cluster: &Cluster, world: &World, plan: &Plan, names: &[&Name]) -> Result<()> {

@@ -64,7 +64,7 @@ impl Undo<'_> {
             let mut item = json!(name);
             item["action"] = action.into();
             item["reason"] = reason.into();
-            if self.plan.reverts.contains(name) {
+            if self.has_reverted_fields(name) {
                 item["fields"] = json!(self.reverted_fields(name).collect::<Vec<_>>());
             }
             item
@@ -106,7 +106,14 @@ impl Undo<'_> {
     }
 
     fn reverted_fields(&self, name: &Name) -> impl Iterator<Item = &FieldChange> {
-        self.world.edits.get(name).into_iter().flat_map(|edit| &edit.changes).filter(|field| !field.is_copy())
+        let of_live = self.world.edits.get(name).map(|edit| &edit.changes);
+        let fields = if self.plan.reverts.contains(name) { of_live } else { self.world.restored_fields.get(name) };
+        fields.into_iter().flatten().filter(|field| !field.is_copy())
+    }
+
+    fn has_reverted_fields(&self, name: &Name) -> bool {
+        let is_written = self.plan.verdicts.get(name).is_some_and(Verdict::is_write);
+        self.plan.reverts.contains(name) || (is_written && self.reverted_fields(name).next().is_some())
     }
 
     fn warnings(&self) -> Vec<String> {
@@ -129,7 +136,7 @@ impl Undo<'_> {
     }
 
     fn reverted_values(&self) -> String {
-        let paragraphs = self.plan.reverts.iter().map(|name| {
+        let paragraphs = self.plan.verdicts.keys().filter(|name| self.has_reverted_fields(name)).map(|name| {
             let fields: String = self.reverted_fields(name).map(FieldChange::brief).collect();
             format!("Fields of {name}:\n{fields}")
         });

@@ -5,6 +5,7 @@ use super::plan::{DryRun, Edit, World};
 use super::values::Values;
 use super::{Cluster, api, changed};
 use crate::Name;
+use crate::change::UNDO_MANAGER;
 use crate::code::Code;
 use crate::document::{self, Inverse};
 use crate::e2d_api::StoredKey;
@@ -17,7 +18,6 @@ use kube::core::Status;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 
-pub(super) const FIELD_MANAGER: &str = "control-plane-undo";
 const MAX_ATTEMPTS: usize = 10;
 
 /// Sets [`World::edits`], [`World::overwritten`] and [`World::applied_by_argo`].
@@ -121,7 +121,8 @@ async fn update(
             && name.crd().is_some()
             && let Some(stored) = cluster.etcd.get(&name.key()).await?
         {
-            if live["metadata"]["resourceVersion"] != stored.mod_revision.to_string() {
+            let stored_version = stored.mod_revision.to_string();
+            if live["metadata"]["resourceVersion"] != stored_version {
                 continue;
             }
             merged = inverse.apply(&cluster.document(name, &stored.value)?);
@@ -131,7 +132,7 @@ async fn update(
         }
 
         let body = document::with_content(live, merged.content);
-        let url = format!("{path}?fieldManager={FIELD_MANAGER}{query}");
+        let url = format!("{path}?fieldManager={UNDO_MANAGER}{query}");
         match api::send(cluster, Method::PUT, &url, Some(&body)).await? {
             Err(status) if status.code == api::CONFLICT => {}
             answer => return Ok(answer),
@@ -149,7 +150,7 @@ pub(super) async fn apply(cluster: &Cluster, values: &Values, world: &World, nam
 
     let path = api::path(name, &world.past[name].api_version);
     if !return_ownership(cluster, &path, &values.document(name)?, updated).await? {
-        note(&format!("the reverted fields of {name} now belong to the field manager {FIELD_MANAGER}"));
+        note(&format!("the reverted fields of {name} now belong to the field manager {UNDO_MANAGER}"));
     }
     Ok(())
 }
@@ -158,7 +159,7 @@ pub(super) async fn apply(cluster: &Cluster, values: &Values, world: &World, nam
 /// Returns whether that has worked.
 async fn return_ownership(cluster: &Cluster, path: &str, past: &Value, mut live: Value) -> Result<bool> {
     for _ in 0..MAX_ATTEMPTS {
-        let Some(entries) = document::hand_back(&live, FIELD_MANAGER, past) else { return Ok(true) };
+        let Some(entries) = document::hand_back(&live, UNDO_MANAGER, past) else { return Ok(true) };
 
         let body =
             json!({"metadata": {"resourceVersion": live["metadata"]["resourceVersion"], "managedFields": entries}});

@@ -20,7 +20,7 @@ use std::collections::{BTreeMap, BTreeSet, HashSet};
 pub(super) struct Selection {
     /// Its live state is still empty.
     pub(super) world: World,
-    /// The values of `World::past`.
+    /// The values of `World::past` and `World::created`.
     pub(super) spans: BTreeMap<Name, Span>,
     /// The selected edits of each object, oldest first.
     pub(super) edits: BTreeMap<Name, Vec<Edit>>,

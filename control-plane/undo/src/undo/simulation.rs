@@ -1,9 +1,10 @@
 //! Runs whole commands, as they are printed, on a cluster in memory.
 //!
 //! `cluster` has the objects and their controllers, and `services` serves them as e2d and the API server do. `cases` has
-//! mistakes from the field, and `properties` has random ones.
+//! mistakes from the field, `cautions` has those that an undo must refuse or warn of, and `properties` has random ones.
 
 mod cases;
+mod cautions;
 mod cluster;
 mod fields;
 mod mistakes;

@@ -77,11 +77,21 @@ impl Values {
             self.edits.iter().filter_map(|(name, edits)| Some((name.clone(), *edits.first()?))).collect();
 
         for (name, first) in first_edits {
+            let last = self.document(&name).map(document::content);
+
             // The API server merges the revert of an object that exists.
             let merged = if world.only_edited.contains(&name) { None } else { self.merged(world, &name, &first) };
             match merged {
                 Some(value) => self.insert(&name, &value)?,
                 None => drop(self.spans.insert(name.clone(), first.before)),
+            }
+
+            if !world.only_edited.contains(&name)
+                && let (Ok(last), Ok(restored)) = (last, self.document(&name).map(document::content))
+            {
+                world
+                    .restored_fields
+                    .insert(name.clone(), document::diff(&last, &restored, name.resource == "secrets"));
             }
 
             let object = Object::decode(&name, first.previous_revision, &self.get(&name)?, &self.keyring);

@@ -131,3 +131,13 @@ fn a_real_deployment_gets_its_image_back_and_keeps_its_scale() {
     assert_eq!(merged.content["spec"]["template"], content(parsed("deployment"))["spec"]["template"]);
     assert_eq!(merged.content["spec"]["replicas"], 4);
 }
+
+#[test]
+fn a_key_that_was_changed_again_is_a_conflict() {
+    let [before, after, live] = ["data", "typo", "other"].map(|name| json!({"mounts": [{"name": name}]}));
+
+    let merged = revert(&before, &after, &live);
+
+    assert_eq!(merged.conflicts, ["spec.mounts"]);
+    assert_eq!(merged.content["spec"], live);
+}

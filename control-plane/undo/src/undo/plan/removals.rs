@@ -1,10 +1,10 @@
 //! Decides which created objects are safe to remove.
 
 use super::{Verdict, Verdicts, World};
-use crate::Name;
 use crate::name::{CLAIMS, VOLUMES};
 use crate::object::{Details, Object};
 use crate::timeline::Uid;
+use crate::{Name, Window};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The objects that Kubernetes deletes with each UID.
@@ -38,10 +38,22 @@ impl World {
             format!("its deletion would also delete {other}")
         } else if owns_claims {
             "its deletion would also delete its claims".into()
+        } else if self.edited_since.contains(name) {
+            let command = self.remove_with_edits(name, live);
+            return Verdict::Refuse(format!("it was edited afterwards; to remove it with those edits, run {command}"));
         } else {
             return Verdict::Remove;
         };
         Verdict::Skip(format!("{reason}; if you are sure, run {}", self.commands.kubectl("delete", name, &[])))
+    }
+
+    fn remove_with_edits(&self, name: &Name, live: &Object) -> String {
+        if self.is_from_earlier_epoch {
+            return self.commands.kubectl("delete", name, &[]);
+        }
+
+        let [flag, revisions] = Window { after: self.start, until: live.revision }.arguments();
+        self.commands.undo(name, &[&flag, &revisions, "--delete-created"])
     }
 
     /// Returns an object that a removal would delete, although it is older, is being restored, or is never removed.

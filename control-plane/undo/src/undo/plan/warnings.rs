@@ -2,6 +2,8 @@
 
 use super::{DryRun, Plan, Verdict, World, list_fields};
 use crate::Name;
+use crate::document::FieldChange;
+use crate::name::CRDS;
 use crate::undo::operators::operator_finalizers;
 use std::collections::BTreeMap;
 
@@ -16,6 +18,12 @@ const MARKS: [(&str, &str); 4] = [
 
 pub(in super::super) fn warnings(world: &World, plan: &Plan) -> Vec<String> {
     let mut affected = BTreeMap::<String, Vec<&Name>>::new();
+    for (name, texts) in &world.cautions {
+        for text in texts {
+            affected.entry(text.clone()).or_default().push(name);
+        }
+    }
+
     for (name, verdict) in plan.rows() {
         let mut warn = |text| affected.entry(text).or_default().push(name);
         for text in about_fields(world, name) {
@@ -62,8 +70,14 @@ fn about_fields(world: &World, name: &Name) -> Vec<String> {
     let mut texts = Vec::new();
 
     if !edit.kept.is_empty() {
-        texts.push(format!("{} stays as a controller has set it since", list_fields(&edit.kept)));
+        texts.push(format!("{} stays as another writer has set it since", list_fields(&edit.kept)));
     }
+
+    let is_in_schema = |change: &&FieldChange| name.resource == CRDS && change.path.contains(".openAPIV3Schema.");
+    if edit.changes.iter().filter(is_in_schema).any(|change| change.new.is_none()) {
+        texts.push("the revert removes a part of its schema, so its objects can lose those fields".into());
+    }
+
     if let DryRun::Accepted { unreverted } = &edit.dry_run
         && !unreverted.is_empty()
     {

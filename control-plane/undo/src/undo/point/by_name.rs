@@ -33,17 +33,19 @@ pub(super) async fn choose(cluster: &Cluster, request: &Request) -> Result<Choic
     let may_have_changed = !exists || request.options.revert || request.options.replace;
 
     let backups = cluster.backups_for(request);
+    let later = kept::before_deltas(request, &backups).await?;
     for epoch in catalog::epochs(&backups).await? {
         let request = &request.in_epoch(&epoch.backups);
 
         if epoch.backups.epoch != backups.epoch
+            && !kept::has_edit_after(cluster, request, &epoch, &later).await?
             && let Search::Found(choice) = Box::pin(search_deltas(cluster, request)).await?
         {
             let number = epoch.backups.epoch.as_deref().unwrap_or_default();
             let caveat = format!("the backups have a gap after epoch {number}, and do not show what changed in it");
             return Ok(Choice { caveat: Some(caveat), ..*choice });
         }
-        if may_have_changed && let Some(choice) = Box::pin(kept::find(cluster, request, &epoch, None)).await? {
+        if may_have_changed && let Some(choice) = Box::pin(kept::find(cluster, request, &epoch, None, &later)).await? {
             return Ok(choice);
         }
     }
@@ -104,13 +106,12 @@ async fn search_deltas(cluster: &Cluster, request: &Request) -> Result<Search> {
 
     deletions.sort_by_key(|deletion| deletion.before);
     let first = deletions.remove(0);
-    Ok(match deletions.last() {
-        Some(last) => found(Range::Window(Window { after: first.before, until: last.before + 1 })),
-        None => {
-            let choice = Choice::new(backups, Range::At(first.before));
-            Search::Found(Box::new(Choice { search: Some((recent, first)), ..choice }))
-        }
-    })
+    if let Some(last) = deletions.last() {
+        return Ok(found(Range::Window(Window { after: first.before, until: last.before + 1 })));
+    }
+
+    let choice = Choice::new(backups, Range::At(first.before));
+    Ok(Search::Found(Box::new(Choice { search: Some((recent, first)), ..choice })))
 }
 
 /// Looks for the named objects in the log, and then among those that exist.

@@ -6,9 +6,10 @@ use crate::catalog::Epoch;
 use crate::code::is_not_covered;
 use crate::name::PREFIX;
 use crate::object::Object;
+use crate::undo::deletions::is_edit;
 use crate::undo::request::Range;
 use crate::undo::{Cluster, Request};
-use crate::{Name, Point};
+use crate::{Backups, Name, Point};
 use anyhow::Result;
 use jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeMap;
@@ -20,12 +21,38 @@ struct KeptState {
     time: Option<Timestamp>,
 }
 
+/// The stored values of the objects that a request mentions.
+pub(super) type Named = BTreeMap<Name, Vec<u8>>;
+
+/// Returns the objects as the deltas first have them. A kept state has something to revert only if it differs from
+/// these: a difference from the live object may come from an earlier revert.
+pub(super) async fn before_deltas(request: &Request, backups: &Backups) -> Result<Named> {
+    if !request.options.revert {
+        return Ok(Named::new());
+    }
+    read_named(request, backups, backups.start(None).await?).await
+}
+
+/// Returns whether an object was edited between the end of an earlier epoch and the `later` state.
+pub(super) async fn has_edit_after(cluster: &Cluster, request: &Request, epoch: &Epoch, later: &Named) -> Result<bool> {
+    if later.is_empty() {
+        return Ok(false);
+    }
+
+    let last = read_named(request, &epoch.backups, cluster.last_revision(request).await?).await?;
+    let Ok(names) = request.find(last.keys(), "") else { return Ok(false) };
+    Ok(names
+        .iter()
+        .any(|name| later.get(name).is_some_and(|value| is_edit(&cluster.keyring, name, &last[name], value))))
+}
+
 /// Returns the newest kept state, up to a time, in which the named objects existed and have something to undo.
 pub(super) async fn find(
     cluster: &Cluster,
     request: &Request,
     epoch: &Epoch,
     until: Option<Timestamp>,
+    later: &Named,
 ) -> Result<Option<Choice>> {
     let states = states(epoch, until).await?;
 
@@ -33,9 +60,9 @@ pub(super) async fn find(
     for (done, state) in states.iter().enumerate() {
         wait.show(&format!("searching the kept snapshots ({done} of {})", states.len()));
 
-        let is_found = match read_named(request, epoch, state.revision).await {
+        let is_found = match read_named(request, &epoch.backups, state.revision).await {
             Err(error) if is_not_covered(&error) => false,
-            objects => is_wanted(cluster, request, &objects?, until.is_some()).await?,
+            objects => is_wanted(cluster, request, &objects?, later, until.is_some()).await?,
         };
         if is_found {
             let choice = Choice::new(&epoch.backups, Range::At(state.revision));
@@ -65,8 +92,7 @@ async fn states(epoch: &Epoch, until: Option<Timestamp>) -> Result<Vec<KeptState
     Ok(states)
 }
 
-/// Returns the stored values of the objects that the request mentions.
-async fn read_named(request: &Request, epoch: &Epoch, revision: i64) -> Result<BTreeMap<Name, Vec<u8>>> {
+async fn read_named(request: &Request, backups: &Backups, revision: i64) -> Result<Named> {
     let mut objects = BTreeMap::new();
     let mut keep = |_, event: Event<'_>| {
         match event {
@@ -77,7 +103,7 @@ async fn read_named(request: &Request, epoch: &Epoch, revision: i64) -> Result<B
         Ok(())
     };
 
-    epoch.backups.state(PREFIX, revision, &mut keep).await?;
+    backups.state(PREFIX, revision, &mut keep).await?;
     Ok(objects)
 }
 
@@ -85,7 +111,8 @@ async fn read_named(request: &Request, epoch: &Epoch, revision: i64) -> Result<B
 async fn is_wanted(
     cluster: &Cluster,
     request: &Request,
-    objects: &BTreeMap<Name, Vec<u8>>,
+    objects: &Named,
+    later: &Named,
     has_time: bool,
 ) -> Result<bool> {
     let Ok(names) = request.find(objects.keys(), "") else { return Ok(false) };
@@ -102,7 +129,7 @@ async fn is_wanted(
         let live = live.and_then(|live| cluster.content(name, &live.value).ok());
         has_changed |= match live {
             Some((uid, _)) if uid != past.uid => request.options.replace,
-            Some(live) => request.options.revert && Some(live) != cluster.content(name, stored).ok(),
+            Some(_) => later.get(name).is_some_and(|value| is_edit(&cluster.keyring, name, stored, value)),
             None => true,
         };
     }

@@ -3,11 +3,13 @@
 use super::window::Changes;
 use super::{Selection, Selector};
 use crate::Name;
-use crate::change::{Action, Cause, Change};
+use crate::change::{self, Action, Cause, Change};
 use crate::name::TEMPORARY_PREFIX;
 use crate::timeline::{Edit, Version};
 use anyhow::Result;
 use std::collections::BTreeMap;
+
+const HELM_RELEASE: &str = "meta.helm.sh/release-name";
 
 #[derive(Debug, Default)]
 pub(in super::super) struct LeftOut {
@@ -32,6 +34,8 @@ enum Omission {
     Named(String),
     /// The object is restored, and this says in what state.
     Remark(&'static str),
+    /// The undo covers other changes of the object, and warns of this one.
+    Caution(String),
 }
 
 impl Selector<'_> {
@@ -62,6 +66,7 @@ impl Selector<'_> {
             Omission::Routine => *left_out.routine_writes.entry(name.resource).or_default() += 1,
             Omission::Named(reason) => drop(left_out.objects.insert(name, reason)),
             Omission::Remark(remark) => drop(selection.world.remarks.insert(name, remark.into())),
+            Omission::Caution(text) => drop(selection.world.cautions.entry(name).or_default().insert(text)),
             Omission::NotSelected => {
                 let options = self.request.options;
                 let (verb, is_asked_for) = match change.action {
@@ -109,7 +114,7 @@ impl Selector<'_> {
             }
             Cause::Request(_) if has_outlived_window => Omission::NotSelected,
             Cause::Request(_) => Omission::Covered,
-            Cause::Doubtful(why) if has_outlived_window => {
+            Cause::Doubtful(why) if has_outlived_window && self.request.filter.matches_name(name) => {
                 let [flag, revisions] = self.timeline.window.arguments();
                 let command = self.request.commands.undo(name, &[&flag, &revisions, "--delete-created"]);
                 Omission::Named(format!("{why}; to remove it, run {command}"))
@@ -146,6 +151,10 @@ impl Selector<'_> {
             let is_restored_with_it = selected.uid == edit.uid && !selection.edits.contains_key(name);
             return Ok(match change.cause {
                 Cause::Request(_) if is_restored_with_it => Omission::Remark("it keeps its edits from the window"),
+                Cause::Program => Omission::Caution(format!(
+                    "it keeps the edits of a program that keeps rewriting it; to revert those too, run {}",
+                    self.revert_by_name(name)
+                )),
                 _ => Omission::Routine,
             });
         }
@@ -159,9 +168,41 @@ impl Selector<'_> {
             _ if changes.young.contains(&edit.uid) => "it was created in the window",
             _ => "it was deleted afterwards",
         };
+        Ok(Omission::Named(format!("{why}; to revert it, run {}", self.revert_by_name(name))))
+    }
 
+    fn revert_by_name(&self, name: &Name) -> String {
         let [flag, revisions] = self.timeline.window.arguments();
-        let command = self.request.commands.undo(name, &[&flag, &revisions, "--revert"]);
-        Ok(Omission::Named(format!("{why}; to revert it, run {command}")))
+        self.request.commands.undo(name, &[&flag, &revisions, "--revert"])
+    }
+
+    /// Warns of what the window did that no undo reverses: new owners, and Helm's record of a release.
+    pub(super) fn add_cautions(&self, selection: &mut Selection) -> Result<()> {
+        let world = &mut selection.world;
+
+        for name in change::adopted(self.timeline).into_iter().filter(|name| self.request.filter.matches_name(name)) {
+            let diff = self.request.commands.control_plane("history", &name.arguments(), &["--diff"]);
+            let text = format!("it was given an owner, which a revert does not remove; see {diff}");
+            world.cautions.entry(name.clone()).or_default().insert(text);
+        }
+
+        let mut by_helm = Vec::new();
+        for (name, object) in world.past.iter().chain(&world.created) {
+            if !object.annotations.contains_key(HELM_RELEASE) || self.request.filter.undone.is_some() {
+                continue;
+            }
+
+            let mut is_by_helm = world.created.contains_key(name);
+            for edit in selection.edits.get(name).into_iter().flatten() {
+                is_by_helm |= self.timeline.author(name, edit)?.is_some_and(|author| author.is("helm"));
+            }
+            by_helm.extend(is_by_helm.then(|| name.clone()));
+        }
+        for name in by_helm {
+            let text =
+                "Helm made this change, and does not learn of an undo; prefer `helm rollback` or `helm uninstall`";
+            world.cautions.entry(name).or_default().insert(text.into());
+        }
+        Ok(())
     }
 }

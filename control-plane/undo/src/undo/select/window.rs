@@ -2,13 +2,12 @@
 
 use super::{Selection, Selector};
 use crate::change::edits::Author;
-use crate::change::{self, Action, Cause, Change};
+use crate::change::{self, Action, Cause, Change, UNDO_MANAGER};
 use crate::name::CLAIMS;
 use crate::object::{ClaimTemplates, Details};
 use crate::timeline::{Edit, Uid, Version};
 use crate::undo::plan::{Ambiguity, is_never_removed};
 use crate::undo::request::Range;
-use crate::undo::revert::FIELD_MANAGER;
 use crate::{Name, Window};
 use anyhow::Result;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
@@ -54,10 +53,13 @@ impl<'a> Selector<'a> {
         if self.request.options.delete_created {
             for (name, version) in changes.created.iter().filter(|(name, _)| !self.versions.contains_key(**name)) {
                 world.created.insert((*name).clone(), self.timeline.object(name, version)?);
+                selection.spans.insert((*name).clone(), version.span);
             }
             let at_start = self.timeline.names().filter_map(|name| self.timeline.at(name, window.after));
             world.older = at_start.map(|version| version.uid).collect();
         }
+
+        self.add_cautions(&mut selection)?;
         Ok(selection)
     }
 
@@ -78,6 +80,7 @@ impl<'a> Selector<'a> {
 
         match change.cause {
             Cause::Request(_) => true,
+            Cause::Doubtful(_) if matches!(change.action, Action::Created) => is_named,
             Cause::Doubtful(_) => is_named || !self.request.filter.patterns.is_empty(),
             Cause::Program | Cause::Routine => is_named,
             Cause::System => false,
@@ -203,7 +206,7 @@ impl<'a> Selector<'a> {
 
         // An undo is taken back without the edits that others made to its objects while it ran.
         if filter.undone.is_some() {
-            return Ok(author == Author::Unknown || author.is(FIELD_MANAGER));
+            return Ok(author == Author::Unknown || author.is(UNDO_MANAGER));
         }
         Ok(!ignored.iter().any(|manager| author.is(manager)))
     }

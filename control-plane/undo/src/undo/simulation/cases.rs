@@ -4,15 +4,15 @@ use super::cluster::{CONTROLLERS, Cluster, PERSON, crd, deployment, stateful_set
 use super::services::Services;
 use serde_json::{Value, json};
 
-const UNDO: &str = "control-plane undo";
-const WEB: &str = "deployments/shop/web";
+pub(super) const UNDO: &str = "control-plane undo";
+pub(super) const WEB: &str = "deployments/shop/web";
 const DB: &str = "statefulsets/shop/db";
 const CLAIM: &str = "persistentvolumeclaims/shop/data-db-0";
-const LOGIN: &str = "secrets/shop/login";
-const SETTINGS: &str = "configmaps/shop/settings";
-const IMAGE: &str = "/spec/containers/0/image";
+pub(super) const LOGIN: &str = "secrets/shop/login";
+pub(super) const SETTINGS: &str = "configmaps/shop/settings";
+pub(super) const IMAGE: &str = "/spec/containers/0/image";
 
-fn shop(more: impl FnOnce(&mut Cluster)) -> Services {
+pub(super) fn shop(more: impl FnOnce(&mut Cluster)) -> Services {
     let mut cluster = Cluster::new();
     cluster.create(PERSON, "namespaces/shop", json!({}));
     cluster.create(PERSON, WEB, deployment("good"));
@@ -24,16 +24,16 @@ fn shop(more: impl FnOnce(&mut Cluster)) -> Services {
     Services::new(cluster)
 }
 
-fn set(cluster: &mut Cluster, manager: &str, key: &str, pointer: &str, value: impl Into<Value>) {
+pub(super) fn set(cluster: &mut Cluster, manager: &str, key: &str, pointer: &str, value: impl Into<Value>) {
     cluster.edit(manager, key, |object| *object.pointer_mut(pointer).unwrap() = value.into());
 }
 
-fn give_owner(cluster: &mut Cluster, key: &str, owner: &str) {
+pub(super) fn give_owner(cluster: &mut Cluster, key: &str, owner: &str) {
     let owners = json!([cluster.owner_reference(owner)]);
     cluster.edit(PERSON, key, |object| object["metadata"]["ownerReferences"] = owners);
 }
 
-fn define(cluster: &mut Cluster, kind: &str) -> String {
+pub(super) fn define(cluster: &mut Cluster, kind: &str) -> String {
     let key = format!("apiextensions.k8s.io/customresourcedefinitions/{}s.example.com", kind.to_lowercase());
     cluster.create(PERSON, &key, crd(kind));
     key

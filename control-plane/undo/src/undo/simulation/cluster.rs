@@ -241,6 +241,7 @@ fn reference(owner: &Value, is_controller: bool) -> Value {
 fn type_of(name: &Name) -> (&'static str, &'static str) {
     match name.resource.as_str() {
         "configmaps" => ("v1", "ConfigMap"),
+        "leases" => ("coordination.k8s.io/v1", "Lease"),
         "namespaces" => ("v1", "Namespace"),
         "pods" => ("v1", "Pod"),
         "secrets" => ("v1", "Secret"),

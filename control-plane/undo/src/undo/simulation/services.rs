@@ -170,7 +170,7 @@ impl Services {
             _ => object = body,
         }
 
-        let object = cluster.admit(undo::revert::FIELD_MANAGER, &name, object);
+        let object = cluster.admit(crate::change::UNDO_MANAGER, &name, object);
         if head.uri.query().is_some_and(|query| query.contains("dryRun")) {
             return Ok(object);
         }
