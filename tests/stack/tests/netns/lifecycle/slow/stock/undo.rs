@@ -1,11 +1,14 @@
-//! `control-plane undo` from the operator's machine, with running Pods and EBS volumes. It is a step of the add-ons test.
+//! `control-plane undo` from the operator's machine, with running Pods and EBS volumes.
+//! These are steps of other tests.
 
 use super::server_pod;
 use anyhow::{Result, ensure};
 use e2d_testkit::{wait_for, wait_until};
 use e2d_tests_cloud::TIMEOUT;
 use e2d_tests_stack::Account;
-use serde_json::json;
+use jiff::Timestamp;
+use serde_json::{Value, json};
+use std::time::Duration;
 
 /// The first claim's disk outlives its volume, and the second's is deleted.
 const CLAIMS: [&str; 2] = ["kept", "lost"];
@@ -43,6 +46,29 @@ pub(super) fn a_deleted_namespace_runs_again(account: &Account) -> Result<()> {
     set_policy("Delete")?;
     kubectl("delete namespace/shop --wait=false")?;
     no_volumes()
+}
+
+/// Checks that the summary leaves out whatever `operate` makes Kubernetes, the add-ons and `control-plane` write.
+pub(super) fn only_a_mistake_is_summarized(account: &Account, operate: fn(&Account) -> Result<()>) -> Result<()> {
+    account.kubectl(&["create", "configmap", "mistake"])?;
+    // A change has the time of its backup.
+    std::thread::sleep(Duration::from_secs(5));
+    let since = Timestamp::now().to_string();
+
+    operate(account)?;
+    account.kubectl(&["delete", "configmap", "mistake"])?;
+
+    let summary = wait_for(TIMEOUT, "the mistake's backup", || {
+        let summary = account.succeed(&["history", "--summary", "--since", &since, "--output=json"])?.stdout;
+        ensure!(summary.contains("mistake"), "{summary}");
+        Ok(summary)
+    })?;
+
+    let items: Vec<Value> = serde_json::from_str(&summary)?;
+    let objects: Vec<&Value> = items.iter().map(|item| &item["objects"]).collect();
+    let mistake = json!([{"resource": "configmaps", "namespace": "default", "name": "mistake"}]);
+    ensure!(objects == [&mistake], "{summary}");
+    Ok(())
 }
 
 fn deploy(account: &Account) -> Result<()> {

@@ -34,7 +34,7 @@ fn verify_passes_cleans_up_and_names_faults() -> Result<()> {
     steps.run("up", |account| account.succeed(&["up", "--yes"]).map(drop))?;
     steps.run("common charts", monitoring::common_charts_work)?;
     steps.run("Prometheus", monitoring::prometheus_scrapes_the_control_plane)?;
-    steps.run("healthy cluster", a_healthy_cluster_passes)?;
+    steps.run("healthy cluster", |account| super::undo::only_a_mistake_is_summarized(account, roll_and_verify))?;
     steps.run("other runs", |account| with_unhealthy_target(account, |_| only_ended_runs_are_removed(account)))?;
     steps.run("target", an_unhealthy_target_is_named)?;
     steps.run("security group", a_missing_security_group_rule_is_named)?;
@@ -43,6 +43,11 @@ fn verify_passes_cleans_up_and_names_faults() -> Result<()> {
 
     ensure!(steps.failed.is_empty(), "failed steps: {:?}", steps.failed);
     account.finish()
+}
+
+fn roll_and_verify(account: &Account) -> Result<()> {
+    account.succeed(&["roll", "--yes", "--force", "--soak", "1s"])?;
+    a_healthy_cluster_passes(account)
 }
 
 fn a_healthy_cluster_passes(account: &Account) -> Result<()> {
