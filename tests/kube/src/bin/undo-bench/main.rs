@@ -138,7 +138,7 @@ fn summarize_a_day(cluster: &Cluster, runs: usize) -> Result<()> {
     let mut logs = Vec::new();
     let mut summaries = Vec::new();
     for _ in 0..runs {
-        logs.push(cluster.measure("e2d", &format!("keys log --since {since:.0} >/dev/null"))?);
+        logs.push(cluster.measure("e2d", &format!("keys log /registry/ --prefix --since {since:.0} >/dev/null"))?);
 
         let summary = cluster.measure("control-plane", &format!("history --local --summary --since {since:.0}"))?;
         let has_only_the_mistake = summary.output.matches("undo:").count() == 1 && summary.output.contains("single");
