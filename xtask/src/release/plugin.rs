@@ -40,9 +40,9 @@ mod tests {
         let scratch = tempfile::tempdir().unwrap();
         let directory = Utf8Path::from_path(scratch.path()).unwrap().join("artifacts");
         let mut artifacts = Artifacts::collect(&[], directory.clone()).unwrap();
-        let root = Utf8Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
+        let root = Utf8Path::new("..").canonicalize_utf8().unwrap();
 
-        add(&mut artifacts, root, "https://example.com/org/e2d", "v1.2.3").unwrap();
+        add(&mut artifacts, &root, "https://example.com/org/e2d", "v1.2.3").unwrap();
 
         let archive = "kubectl-e2d-1.2.3.tar.gz";
         assert_eq!(Vec::from_iter(artifacts.names), [CHECKSUMS, archive, MANIFEST]);
