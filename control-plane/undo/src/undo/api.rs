@@ -88,11 +88,10 @@ pub(super) async fn send(
 pub(super) fn rejection(name: &Name, status: &Status) -> String {
     let causes = status.details.iter().flat_map(|details| &details.causes);
     let fields: BTreeSet<&str> = causes.map(|cause| cause.field.as_str()).filter(|field| !field.is_empty()).collect();
-    let verb = if fields.len() > 1 { "are" } else { "is" };
     let fields = Vec::from_iter(fields).join(", ");
 
     let text = if status.message.contains("immutable") && !fields.is_empty() {
-        format!("{fields} {verb} immutable")
+        format!("{fields} is immutable")
     } else if name.resource == "secrets" {
         let mut names = status.message.split(['"', '\'']).skip(1);
         let is_by_admission = ["webhook", "Policy"].iter().any(|word| status.message.contains(word));
