@@ -65,10 +65,10 @@ impl Bystander {
             let _turn = self.pause();
 
             let count = self.count.load(Relaxed);
-            let path = "/metadata/annotations/count";
+            let pointer = "/metadata/annotations/count";
             let patch = json!([
-                {"op": "test", "path": path, "value": count.to_string()},
-                {"op": "replace", "path": path, "value": (count + 1).to_string()},
+                {"op": "test", "path": pointer, "value": count.to_string()},
+                {"op": "replace", "path": pointer, "value": (count + 1).to_string()},
             ]);
 
             // This fails while the object is deleted or recreated.
