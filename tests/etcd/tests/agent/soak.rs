@@ -53,7 +53,7 @@ mod slow {
         let started = Instant::now();
 
         // As kube-apiserver does, compact to the revision of one interval ago.
-        let mut compactable = 1;
+        let mut compactable = soak.cluster.revision()?;
         while started.elapsed() < Duration::from_mins(minutes) {
             let n = random.random_range(1..=3);
             // Agent 1 lives for the whole run, so that a leak would show.
@@ -106,6 +106,18 @@ mod slow {
         Writer::start(Some(cluster.base.network().node(Network::HUB)), &WriteHistory::default(), pace, connect)
     }
 
+    /// etcd's file keeps the size of its longest history, and so does each snapshot. This gives it that size from the
+    /// start, or a long fault late in the run would look like a leak.
+    fn grow_database(cluster: &PlainCluster) -> Result<()> {
+        let mut random = ChaCha8Rng::seed_from_u64(0);
+
+        for _ in 0..100 {
+            let value: String = (0..100_000).map(|_| random.random_range('a'..='p')).collect();
+            cluster.put("ballast", &value)?;
+        }
+        Ok(())
+    }
+
     fn peak(samples: &[Usage]) -> Usage {
         samples.iter().fold(Usage::default(), |peak, sample| Usage {
             memory_kb: peak.memory_kb.max(sample.memory_kb),
@@ -117,6 +129,8 @@ mod slow {
     impl Soak {
         fn start() -> Result<Self> {
             let mut cluster = Setup::new("agent_soak", 3).store(Store::Bucket).plain()?;
+            grow_database(&cluster)?;
+
             let is_store_down = Arc::new(AtomicBool::new(false));
             let (is_down, requests) = (is_store_down.clone(), AtomicU64::new(0));
             cluster.base.s3_proxy()?.set_handler(move |_| match requests.fetch_add(1, Ordering::Relaxed) % 97 {
