@@ -74,7 +74,6 @@ fn make_and_undo(node: &Machine, mistake: &str) -> Result<()> {
 
     let result = on_workstation(node, confirmation)?;
     ensure!(result.contains("To take this back, run `kubectl e2d undo "), "{result}");
-    println!("{}\n{preview}\n{result}", on_workstation(node, "kubectl e2d history --summary 2>&1")?);
 
     let images = "kubectl --namespace shop get pods --output 'jsonpath=[{.items[*].spec.containers[*].image}]'";
     wait_for_text(TIMEOUT, "[busybox:1]", || shell(node, images))?;
