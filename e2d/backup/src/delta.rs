@@ -33,7 +33,7 @@ pub(crate) use reader::Prefetch;
 pub use reader::{DeltaReader, SummaryReader};
 pub use recent::RecentDeltas;
 pub use replay::{ReplayError, replay, replay_into, replay_using_reserve, replay_with_low_memory};
-pub use revision_digest::{ChainEnd, RevisionDigest, find_chain_end};
+pub use revision_digest::{ChainEnd, RevisionDigest, find_chain_end, find_overtaken_end};
 pub use write::{EncodedDelta, WriteError, Writer};
 
 use crate::database::{Lease, Record};

@@ -8,6 +8,10 @@ use crate::store::Store;
 use aws_lc_rs::digest::{Context, SHA256};
 use e2d_core::base::id::{Digest, Revision};
 
+/// How many revisions before a snapshot are searched for the last delta. The first listing is short, and usually enough.
+/// The second limits how long new changes wait for old ones.
+const LOOK_BACK: [i64; 2] = [1_000, 100_000];
+
 /// A digest of the puts of the latest revision added to it.
 ///
 /// If a cluster's history was rolled back and then diverged, reusing revision numbers, the two histories have different
@@ -74,6 +78,29 @@ pub async fn find_chain_end(
         None => None,
     };
     Ok(ChainEnd { revision, joint })
+}
+
+/// Finds the end of the deltas if that is before the revision of a snapshot, which has overtaken them.
+pub async fn find_overtaken_end(
+    store: &dyn Store,
+    keys: &Keys,
+    stream: Stream,
+    snapshot: Revision,
+) -> Result<Option<ChainEnd>, DeltaError> {
+    for distance in LOOK_BACK {
+        let beyond = Revision((snapshot.0 - distance).max(0));
+        let mut names = list_usable(store, keys, stream, beyond).await.map_err(DeltaError::List)?;
+
+        match names.pop_last() {
+            Some((last, _)) if last.last < snapshot => {
+                let joint = last_revision_digest(store, keys, last).await?;
+                return Ok(Some(ChainEnd { revision: last.last, joint: Some(joint) }));
+            }
+            None if beyond > Revision(0) => {}
+            _ => break,
+        }
+    }
+    Ok(None)
 }
 
 /// Downloads a delta and returns the digest of its last revision.

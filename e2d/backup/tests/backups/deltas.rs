@@ -334,3 +334,21 @@ async fn chain_end_ignores_unencrypted_deltas_when_encrypting() {
     assert_eq!(end(Keys::default()).await.revision, Revision(15));
     assert_eq!(end(keys(1)).await, delta::ChainEnd { revision: Revision(10), joint: None });
 }
+
+#[tokio::test]
+async fn deltas_that_a_snapshot_overtook_are_found_within_the_limit() {
+    let store = Arc::new(MemoryStore::new()) as Arc<dyn Store>;
+    let end_before = async |snapshot| {
+        let end = delta::find_overtaken_end(&*store, &keys(1), STREAM, Revision(snapshot)).await.unwrap();
+        end.map(|end| end.revision.0)
+    };
+    assert_eq!(end_before(20).await, None);
+
+    let joint = RevisionDigest::at(Revision(8)).digest();
+    let up_to_15 = Delta { follows: Revision(8), joint, leases: vec![], records: history(Revision(8), 7) };
+    write(&store, &keys(1), &[Arc::new(up_to_15)]).await;
+
+    for (snapshot, expected) in [(10, None), (15, None), (16, Some(15)), (100_014, Some(15)), (100_015, None)] {
+        assert_eq!(end_before(snapshot).await, expected, "a snapshot at {snapshot}");
+    }
+}

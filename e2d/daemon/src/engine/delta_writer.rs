@@ -16,7 +16,7 @@ use crate::code::Code;
 use e2d_agent::ChainBreak;
 use e2d_core::plan::deltas::DeltaStream;
 use e2d_support::error::chain;
-use session::{Session, SessionEnd};
+use session::{Session, SessionEnd, Start};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{mpsc, watch};
@@ -44,6 +44,8 @@ pub(crate) async fn run(
 ) {
     // Where the new chain starts, after a chain broke.
     let mut new_chain: Option<DeltaStream> = None;
+    // A stream whose deltas cannot catch up with the snapshot that it starts from.
+    let mut beyond_deltas: Option<DeltaStream> = None;
     let mut unreadable_since: Option<Instant> = None;
     let mut failing_since: Option<Instant> = None;
 
@@ -59,15 +61,16 @@ pub(crate) async fn run(
         // The start of a new chain overrides the plan's, until the plan moves past it or to another membership.
         let is_current =
             |new_chain: &DeltaStream| new_chain.place == recording.place && new_chain.from >= recording.from;
-        let (recording, is_new_chain) = match new_chain {
-            Some(new_chain) if is_current(&new_chain) => (new_chain, true),
-            _ => (recording, false),
+        let (recording, start) = match new_chain {
+            Some(new_chain) if is_current(&new_chain) => (new_chain, Start::NewChain),
+            _ if beyond_deltas == Some(recording) => (recording, Start::LastBackup),
+            _ => (recording, Start::LastDelta),
         };
 
         let end = {
             // Stopping etcd waits for this permit, because an open watch would delay its shutdown.
             let _permit = etcd.watch_permit().await;
-            match Session::begin(&engine, &*etcd, recording, is_new_chain).await {
+            match Session::begin(&engine, &*etcd, recording, start).await {
                 Ok(mut session) => {
                     failing_since = None;
                     session.run(&events, &mut wanted).await
@@ -75,6 +78,12 @@ pub(crate) async fn run(
                 Err(end) => end,
             }
         };
+
+        // The snapshot has the state that these deltas did not reach, so the chain can continue from it.
+        if start == Start::LastDelta && end.breaks_before(recording.from) {
+            beyond_deltas = Some(recording);
+            continue;
+        }
 
         // A stale read of the store can miss a new encryption key, so undecryptable deltas break the chain only after a
         // grace period.

@@ -217,6 +217,67 @@ async fn graceful_stop_backs_up_every_write() -> Result<()> {
     cluster.finish(&base_log_gate())
 }
 
+/// Kills a node whose snapshot has overtaken its deltas by three writes, and restarts it. Returns etcd's state after
+/// each of those writes, and after one that follows the restart.
+async fn restart_behind_a_snapshot(cluster: &mut Cluster, compacts: bool) -> Result<Vec<(i64, Keyspace)>> {
+    let write = async |cluster: &Cluster, value: &str| {
+        let mut client = Client::connect([format!("http://{}:2379", cluster.address(0))], None).await?;
+        client.put("k", value, None).await?;
+        keyspace(&mut client, 0).await
+    };
+    let wait_for_backup = |cluster: &Cluster, revision: i64| {
+        cluster.wait_status(0, "the backups to have every write", |status| {
+            status["store"]["reaches_revision"].as_i64() >= Some(revision)
+        })
+    };
+
+    // Only a full delta is uploaded.
+    cluster.serve_with(&["--delta-interval", "10m", "--delta-size", "16KiB"])?;
+    cluster.wait_first_snapshot(0)?;
+    let full = "v".repeat(20_000);
+    wait_for_backup(cluster, write(cluster, &full).await?.0)?;
+
+    let mut states = vec![write(cluster, "1").await?, write(cluster, "2").await?, write(cluster, "3").await?];
+    cluster.run_ok(0, &["snapshot", "save"])?;
+    if compacts {
+        let mut client = Client::connect([format!("http://{}:2379", cluster.address(0))], None).await?;
+        client.compact(states[2].0, Some(CompactionOptions::new().with_physical())).await?;
+    }
+
+    cluster.kill(0)?;
+    cluster.serve_with(&["--delta-interval", "100ms"])?;
+    states.push(write(cluster, "4").await?);
+    wait_for_backup(cluster, states[3].0)?;
+    Ok(states)
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn deltas_that_a_snapshot_overtook_continue_without_a_gap() -> Result<()> {
+    let mut cluster = Cluster::new("overtaken", EtcdVersion::V3_6, 1)?;
+    let states = restart_behind_a_snapshot(&mut cluster, false).await?;
+
+    let store: Arc<dyn Store> = Arc::new(DirectoryStore::new(cluster.path("store"), RootPolicy::MustExist));
+    for (revision, expected) in states {
+        let (keys, _) = restore_revision(&store, &cluster.path(""), revision).await?;
+        ensure!(keys == expected, "the restored keyspace differs at revision {revision}");
+    }
+    cluster.finish(&base_log_gate())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn overtaken_deltas_continue_from_the_snapshot_after_a_compaction() -> Result<()> {
+    let mut cluster = Cluster::new("overtaken-compacted", EtcdVersion::V3_6, 1)?;
+    let states = restart_behind_a_snapshot(&mut cluster, true).await?;
+
+    let store: Arc<dyn Store> = Arc::new(DirectoryStore::new(cluster.path("store"), RootPolicy::MustExist));
+    let (revision, expected) = &states[3];
+    let (keys, _) = restore_revision(&store, &cluster.path(""), *revision).await?;
+    ensure!(keys == *expected, "the restored keyspace differs at revision {revision}");
+
+    // The gate fails on a broken chain.
+    cluster.finish(&base_log_gate())
+}
+
 /// Stopping a node during a snapshot cancels the snapshot, and is not logged as a failed action.
 #[tokio::test(flavor = "multi_thread")]
 async fn stop_cancels_a_running_snapshot_without_a_failure() -> Result<()> {

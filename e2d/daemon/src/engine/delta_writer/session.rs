@@ -6,7 +6,7 @@ use crate::engine::{Engine, Etcd, STOPPING_INTERVAL};
 use crate::source::continuity::changes;
 use e2d_agent::{Checksum, Upload};
 use e2d_backup::database::{Lease, Record};
-use e2d_backup::delta::{self, Delta, EncodedDelta, RevisionDigest, Stream, WriteError, Writer};
+use e2d_backup::delta::{self, ChainEnd, Delta, EncodedDelta, RevisionDigest, Stream, WriteError, Writer};
 use e2d_backup::replica::Route;
 use e2d_backup::restorable::Auditor;
 use e2d_backup::store::Disposition;
@@ -49,10 +49,31 @@ pub(super) enum SessionEnd {
     Failed(String),
 }
 
+impl SessionEnd {
+    /// Returns whether the chain of deltas broke before it reached a revision.
+    pub(super) fn breaks_before(&self, revision: Revision) -> bool {
+        match self {
+            Self::Unreadable(after, _) | Self::Broken(after, _) | Self::Diverged(after, _) => *after < revision,
+            Self::Cancelled | Self::Failed(_) => false,
+        }
+    }
+}
+
 impl<E: Error> From<E> for SessionEnd {
     fn from(error: E) -> Self {
         Self::Failed(chain(&error))
     }
+}
+
+/// Where a session's first delta starts.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Start {
+    /// After the last delta, even if a snapshot is further. The revisions between them could not be restored otherwise.
+    LastDelta,
+    /// After the last delta or snapshot, whichever is further.
+    LastBackup,
+    /// At the stream's revision, because the stored chain is broken.
+    NewChain,
 }
 
 /// One uninterrupted watch and its uploads.
@@ -110,29 +131,17 @@ impl Batch {
 }
 
 impl Session {
-    /// Starts a session: finds the last stored delta from `recording.from` on, and watches etcd from its revision.
-    ///
-    /// `is_new_chain` means that the caller has given up on the stored deltas. Otherwise, deltas that cannot be
-    /// decrypted fail with [`SessionEnd::Unreadable`].
+    /// Starts a session: finds the revision to continue from, and watches etcd from there.
     pub(super) async fn begin<E: Etcd>(
         engine: &Engine,
         etcd: &E,
         recording: DeltaStream,
-        is_new_chain: bool,
+        start: Start,
     ) -> Result<Self, SessionEnd> {
         let Engine { store, keys, snapshots, .. } = engine;
         let membership = recording.place;
         let stream = Stream { epoch: membership.epoch, cluster: membership.cluster };
-
-        // The previous writer may have uploaded more since this node last polled the store.
-        let end = match delta::find_chain_end(&**store, keys, stream, recording.from).await {
-            // A new chain does not depend on the undecryptable deltas.
-            Err(error) if error.is_unusable() && is_new_chain => {
-                delta::ChainEnd { revision: recording.from, joint: None }
-            }
-            Err(error) if error.is_unusable() => return Err(SessionEnd::Unreadable(recording.from, chain(&error))),
-            other => other?,
-        };
+        let end = find_start(engine, stream, recording.from, start).await?;
 
         let client = etcd.client().await?;
         let is_overdue = E::IS_FOREIGN && client.status().await?.revision > end.revision;
@@ -382,6 +391,31 @@ impl Session {
             leases.push(Lease { id, ttl_seconds });
         }
         Ok(leases)
+    }
+}
+
+/// Returns the revision after which a session starts. The backups are known to reach `from`.
+async fn find_start(engine: &Engine, stream: Stream, from: Revision, start: Start) -> Result<ChainEnd, SessionEnd> {
+    let Engine { store, keys, .. } = engine;
+
+    // The previous writer may have uploaded more since this node last polled the store.
+    let end = match delta::find_chain_end(&**store, keys, stream, from).await {
+        // A new chain does not depend on the undecryptable deltas.
+        Err(error) if error.is_unusable() && start == Start::NewChain => ChainEnd { revision: from, joint: None },
+        Err(error) if error.is_unusable() => return Err(SessionEnd::Unreadable(from, chain(&error))),
+        other => other?,
+    };
+
+    let is_only_in_snapshot = end.joint.is_none();
+    if start != Start::LastDelta || !is_only_in_snapshot {
+        return Ok(end);
+    }
+
+    // New changes do not depend on the earlier deltas, so damage to those must not stop them.
+    match delta::find_overtaken_end(&**store, keys, stream, from).await {
+        Ok(Some(overtaken)) => Ok(overtaken),
+        Err(error) if error.disposition() == Disposition::Retry => Err(error.into()),
+        Ok(None) | Err(_) => Ok(end),
     }
 }
 
