@@ -67,6 +67,7 @@ fn every_mutant_breaks_its_guarantee() {
             Mutant::RivalForgottenOnRestart => "S30:",
             Mutant::DeltasAwaitSnapshot | Mutant::UploadsMeanHealth => "S25:",
             Mutant::OneMemberDecides | Mutant::EpochStartsUnknown | Mutant::UnreachableReplicaIsEmpty => "S28:",
+            Mutant::DeltasResumeAtSnapshot => "T18:",
             Mutant::EveryGapIsKept | Mutant::PruningNeedsLease => "bounds:",
             Mutant::SlowRenewalCancelsSnapshot
             | Mutant::DrillAsksOwnMember

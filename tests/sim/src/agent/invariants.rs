@@ -278,6 +278,18 @@ pub(super) fn on_gap(sim: &mut Sim, process: &Process) {
     }
 }
 
+/// T18: a watch that starts after `start` skips no revision that follows the deltas and that etcd still has.
+pub(super) fn on_watch(sim: &mut Sim, process: &Process, epoch: Epoch, start: Revision) {
+    let Some(last) = sim.store.deltas_after(epoch, Revision(0)).next_back().map(|delta| delta.keys) else { return };
+    let cluster = &sim.clusters[process.cluster(sim)];
+
+    let has_later_revisions = last.revision >= cluster.compacted && sim.histories.contains(cluster.keys, last);
+    if last.revision < start && has_later_revisions && sim.ledger.damaged_at.is_none() {
+        let host = process.owner.host;
+        sim.breach("T18", &format!("agent{host} leaves a gap in the deltas from {} to {start}", last.revision));
+    }
+}
+
 pub(super) fn check_periodically(sim: &mut Sim) {
     track_copy(sim);
     check_stored_bytes(sim);

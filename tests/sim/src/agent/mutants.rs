@@ -10,6 +10,8 @@ pub enum Mutant {
     SlowRenewalCancelsSnapshot,
     /// An epoch has no deltas until its first snapshot is verified.
     DeltasAwaitSnapshot,
+    /// A new writer continues from the latest snapshot, although the deltas end before it.
+    DeltasResumeAtSnapshot,
     /// A gap in the backups counts as a restore, so the epoch before it never expires.
     EveryGapIsKept,
     /// Nobody prunes a store that is too full for the lease.
@@ -34,10 +36,11 @@ pub enum Mutant {
 
 impl Mutant {
     /// Every mutant, with the scenario that exposes it.
-    pub const ALL: [(Self, Scenario); 13] = [
+    pub const ALL: [(Self, Scenario); 14] = [
         (Self::RivalForgottenOnRestart, Scenario::Rehearsal),
         (Self::SlowRenewalCancelsSnapshot, Scenario::ThinUplink),
         (Self::DeltasAwaitSnapshot, Scenario::FastCompaction),
+        (Self::DeltasResumeAtSnapshot, Scenario::Random),
         (Self::EveryGapIsKept, Scenario::FastCompaction),
         (Self::PruningNeedsLease, Scenario::FullStore),
         (Self::UploadsMeanHealth, Scenario::CatchUp),

@@ -19,6 +19,8 @@ pub(super) struct DeltaWriter {
     new_chain: Option<Revision>,
     /// The last revision in the store, while the watch is open.
     stored: Option<Revision>,
+    /// The snapshot that had overtaken the deltas when the watch opened.
+    snapshot: Option<Revision>,
     /// The last revision that the watch has received. A compaction cannot take it away.
     received: Revision,
     /// A delta that is sent until it is stored.
@@ -48,7 +50,7 @@ impl Process {
         }
     }
 
-    fn fill_batch(&mut self, sim: &Sim, writer: &mut DeltaWriter) -> Result<(), ChainBreak> {
+    fn fill_batch(&mut self, sim: &mut Sim, writer: &mut DeltaWriter) -> Result<(), ChainBreak> {
         let awaits_snapshot =
             sim.is(Mutant::DeltasAwaitSnapshot) && deltas::stream_to_flush(&self.agent.world).is_none();
         let Some(wanted) = writer.wanted.filter(|_| !awaits_snapshot) else {
@@ -61,7 +63,11 @@ impl Process {
 
         if writer.stored.is_none() && sim.reaches_store(self.owner.host) {
             let from = wanted.from.max(writer.new_chain.unwrap_or_default());
-            let end = self.open_watch(sim, DeltaStream { from, ..wanted })?;
+            let stream = DeltaStream { from, ..wanted };
+            let overtaken = self.overtaken_end(sim, stream).filter(|_| writer.new_chain < Some(wanted.from));
+            let end = overtaken.map_or_else(|| self.open_watch(sim, stream), Ok)?;
+            invariants::on_watch(sim, self, wanted.place.epoch, end);
+            writer.snapshot = overtaken.map(|_| from);
             (writer.stored, writer.received) = (Some(end), end);
             self.agent.on_deltas(DeltaEvent::Through(end));
         }
@@ -69,6 +75,10 @@ impl Process {
 
         let cluster = &sim.clusters[self.cluster(sim)];
         if writer.received < cluster.compacted && cluster.keys.revision.0 - follows.0 > MAX_BATCH {
+            if writer.snapshot > Some(follows) {
+                writer.stored = None;
+                return Ok(());
+            }
             return Err(ChainBreak::Gap);
         }
         writer.received = cluster.keys.revision.min(Revision(follows.0 + MAX_BATCH));
@@ -77,6 +87,16 @@ impl Process {
             writer.pending = Some(Delta { epoch: wanted.place.epoch, follows, keys, written_at: sim.now() });
         }
         Ok(())
+    }
+
+    /// Returns the end of the deltas, if a snapshot is further and etcd's history still continues them.
+    fn overtaken_end(&self, sim: &Sim, stream: DeltaStream) -> Option<Revision> {
+        let last = sim.store.deltas_after(stream.place.epoch, Revision(0)).next_back()?.keys;
+        let cluster = &sim.clusters[self.cluster(sim)];
+
+        let can_continue = last.revision >= cluster.compacted && sim.histories.contains(cluster.keys, last);
+        let is_overtaken = last.revision < stream.from && !sim.is(Mutant::DeltasResumeAtSnapshot);
+        (is_overtaken && can_continue).then_some(last.revision)
     }
 
     /// Returns the end of the stored chain, from which the watch starts.
