@@ -44,6 +44,7 @@ fn regression_seeds_pass() {
         (4049, "a copy has the keys of a backup from before it was made"),
         (5560, "an epoch begins during a standby's long comparison"),
         (7370, "an old backup clears a copy's rival"),
+        (9468, "the writer changes while a new chain of deltas still lacks its snapshot"),
         (30_472, "a standby's long comparison ends in an outage"),
         (33_887, "a standby cannot compare its etcd with a copy's new epoch"),
         (37_128, "a copy is far ahead of the writer's etcd"),

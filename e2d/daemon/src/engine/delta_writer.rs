@@ -14,6 +14,8 @@ use super::progress::DeltaProgress;
 use super::{Engine, Etcd};
 use crate::code::Code;
 use e2d_agent::ChainBreak;
+use e2d_backup::delta::{self, Stream};
+use e2d_core::base::id::Revision;
 use e2d_core::plan::deltas::DeltaStream;
 use e2d_support::error::chain;
 use session::{Session, SessionEnd, Start};
@@ -35,7 +37,7 @@ type RecordingReceiver = watch::Receiver<Option<DeltaStream>>;
 ///
 /// `wanted` names the cluster and the revision to back up from, or is `None` while this node should write no deltas.
 /// Each session watches etcd and uploads its changes. A failed session is reported and retried. If the stored chain of
-/// deltas cannot be continued, the next session starts a new chain at etcd's current revision.
+/// deltas cannot be continued, the next session starts a new chain, usually at etcd's current revision.
 pub(crate) async fn run(
     engine: Arc<Engine>,
     etcd: Arc<impl Etcd>,
@@ -98,6 +100,7 @@ pub(crate) async fn run(
             SessionEnd::Diverged(_, why) => ChainBreak::Diverged(why.clone()),
             _ => ChainBreak::Gap,
         };
+        let is_gap = matches!(end, SessionEnd::Broken(..));
         let progress = match end {
             SessionEnd::Cancelled => continue,
             SessionEnd::Unreadable(after, why) if may_be_transient => DeltaProgress::Stalled(after, why),
@@ -110,8 +113,11 @@ pub(crate) async fn run(
                             reason = %Code::DeltaChainBroken,
                             "delta chain is broken; a new snapshot is required"
                         );
-                        new_chain = Some(DeltaStream { from: current_revision, ..recording });
-                        DeltaProgress::Restarted(current_revision, cause)
+
+                        let later_end = if is_gap { end_of_later_chain(&engine, recording, after).await } else { None };
+                        let from = later_end.map_or(current_revision, |end| end.min(current_revision));
+                        new_chain = Some(DeltaStream { from, ..recording });
+                        DeltaProgress::Restarted(from, cause)
                     }
                     Err(error) => DeltaProgress::Stalled(after, chain(&error)),
                 }
@@ -130,4 +136,11 @@ pub(crate) async fn run(
         let delay = (failing_for / 30).clamp(RETRY_DELAY, MAX_START_DELAY);
         let _ = tokio::time::timeout(delay, wanted.changed()).await;
     }
+}
+
+/// Returns the end of a chain that an earlier writer began after the same gap, and that still lacks its snapshot.
+async fn end_of_later_chain(engine: &Engine, recording: DeltaStream, gap: Revision) -> Option<Revision> {
+    let stream = Stream { epoch: recording.place.epoch, cluster: recording.place.cluster };
+    let later = delta::list_usable(&*engine.store, &engine.keys, stream, gap).await.ok()?;
+    later.last_key_value().map(|(name, _)| name.last)
 }

@@ -31,7 +31,7 @@ impl Process {
     pub(super) fn write_delta(&mut self, sim: &mut Sim) {
         let Some(mut writer) = self.session.as_mut().map(|session| std::mem::take(&mut session.deltas)) else { return };
         if let Err(cause) = self.fill_batch(sim, &mut writer) {
-            let revision = sim.clusters[self.cluster(sim)].keys.revision;
+            let revision = self.start_of_new_chain(sim, &cause);
             sim.note(|| format!("agent{} restarts its deltas at {revision}: {cause:?}", self.owner.host));
             invariants::on_gap(sim, self);
             (writer.new_chain, writer.stored) = (Some(revision), None);
@@ -48,6 +48,15 @@ impl Process {
         if let Some(session) = &mut self.session {
             session.deltas = writer;
         }
+    }
+
+    /// An earlier writer may have begun a chain after the same gap.
+    fn start_of_new_chain(&self, sim: &Sim, cause: &ChainBreak) -> Revision {
+        let cluster = &sim.clusters[self.cluster(sim)];
+        let last = sim.store.deltas_after(self.agent.epoch(), Revision(0)).next_back().map(|delta| delta.keys.revision);
+
+        let later_end = last.filter(|last| *cause == ChainBreak::Gap && *last >= cluster.compacted);
+        later_end.map_or(cluster.keys.revision, |end| end.min(cluster.keys.revision))
     }
 
     fn fill_batch(&mut self, sim: &mut Sim, writer: &mut DeltaWriter) -> Result<(), ChainBreak> {
