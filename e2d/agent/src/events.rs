@@ -10,7 +10,7 @@ use e2d_core::base::id::{ClusterId, Epoch, MemberId, Nonce, Revision};
 use e2d_core::base::time::Moment;
 use e2d_core::decision::action::Kind;
 use e2d_core::observe::{self, Member, Seen, Status, StorePollError, StoreView};
-use e2d_core::protocol::audit::Duty;
+use e2d_core::protocol::audit::{self, Duty};
 use e2d_core::protocol::backlog::Backlog;
 use e2d_core::state::epoch_log::Position;
 use e2d_core::state::lineage::Lineage;
@@ -135,7 +135,15 @@ impl Agent {
         let lineage = view.lineage.as_ref().map(|(lineage, _)| lineage.clone());
         let claim = lineage.as_ref().map(|lineage| lineage.claim.nonce);
         self.follow_epoch(lineage);
+
+        let (duty, chain_start) = (audit::duty(&self.world), self.world.record_begins);
         self.world.observe_store(Ok(view));
+
+        // An audit would miss this loss, because it no longer expects the deltas behind a known gap.
+        let has_lost_deltas = self.world.record_begins > chain_start;
+        if let Some(duty) = duty.filter(|_| has_lost_deltas) {
+            self.world.observe_audit(&duty, self.world.now, self.listed_revision());
+        }
 
         let reaches = self.listed_revision().unwrap_or_default();
         self.stored = Some(Seen { value: Stored { claim, reaches }, at: self.world.now });

@@ -45,6 +45,7 @@ fn regression_seeds_pass() {
         (5560, "an epoch begins during a standby's long comparison"),
         (7370, "an old backup clears a copy's rival"),
         (9468, "the writer changes while a new chain of deltas still lacks its snapshot"),
+        (22_268, "a listing shows a lost delta before an audit does"),
         (30_472, "a standby's long comparison ends in an outage"),
         (33_887, "a standby cannot compare its etcd with a copy's new epoch"),
         (37_128, "a copy is far ahead of the writer's etcd"),
