@@ -1,12 +1,14 @@
 //! Builds the SDK configuration from [`Settings`].
 
+use crate::Settings;
+use crate::reload::Reloading;
 use crate::settings::MAX_ATTEMPTS;
-use crate::{Settings, credentials};
 use aws_config::identity::IdentityCache;
 use aws_config::provider_config::ProviderConfig;
 use aws_config::retry::{RetryConfig, RetryMode};
 use aws_config::timeout::TimeoutConfig;
 use aws_config::{BehaviorVersion, Region, SdkConfig};
+use aws_credential_types::provider::SharedCredentialsProvider;
 use e2d_support::code::Code;
 use std::io::IsTerminal as _;
 use std::time::Duration;
@@ -63,7 +65,7 @@ impl Settings {
         let config = config.build();
 
         // The credentials provider is added last, because it is built from the rest of the configuration.
-        let provider = Box::pin(credentials::provider(self, &config)).await;
+        let provider = SharedCredentialsProvider::new(Reloading::new(self, &config).await);
         config.into_builder().credentials_provider(provider).build()
     }
 }

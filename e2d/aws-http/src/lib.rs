@@ -5,6 +5,7 @@
 mod config;
 mod credentials;
 pub mod imds;
+mod reload;
 mod self_signed;
 mod service;
 mod settings;

@@ -77,6 +77,13 @@ impl Settings {
         Self { profile, files: files.ok().map(Arc::new), is_isolated }
     }
 
+    /// Returns the settings if the files have changed. Files that lack the profile may still be being written.
+    pub(crate) async fn reread(&self) -> Option<Self> {
+        let current = Self::read(self.profile.clone(), self.is_isolated).await;
+        let has_profile = current.files.as_ref()?.get_profile(&self.profile).is_some();
+        (has_profile && current.files != self.files).then_some(current)
+    }
+
     /// Describes each setting that is ignored because of its value.
     #[must_use]
     pub fn problems(&self) -> Vec<String> {

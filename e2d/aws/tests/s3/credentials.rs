@@ -90,3 +90,44 @@ async fn a_role_gets_its_options_and_one_mfa_code_from_the_terminal() -> Result<
     ensure!(requests[0].contains("DurationSeconds=7200") && !requests[0].contains("TokenCode"), "{}", requests[0]);
     recorder.finish()
 }
+
+mod slow {
+    use super::*;
+    use anyhow::Context as _;
+    use e2d_aws::{AwsOptions, Bucket, S3Store};
+    use e2d_backup::store::{Key, Store as _};
+    use e2d_testkit::{LogGate, Proxy, ProxyAction, Scratch, wait_for_async};
+    use std::time::Duration;
+
+    fn write_keys(path: &str, id: &str) -> Result<()> {
+        Ok(std::fs::write(path, format!("[default]\naws_access_key_id = {id}\naws_secret_access_key = secret"))?)
+    }
+
+    #[tokio::test]
+    async fn renewed_keys_are_used_without_a_restart() -> Result<()> {
+        const FILE: &str = "AWS_SHARED_CREDENTIALS_FILE";
+        if is_client() {
+            let (store, key) = (S3Store::new(Bucket::new("store")?, AwsOptions::default()), Key::new("lineage")?);
+            store.get(&key, 9).await.err().context("the old keys were accepted")?;
+
+            write_keys(&std::env::var(FILE)?, "RENEWED")?;
+            let read = async || store.get(&key, 9).await.map(drop);
+            return wait_for_async(Duration::from_mins(1), "the renewed keys to be used", read).await;
+        }
+
+        let server = Proxy::mock()?;
+        server.set_handler(|request| {
+            if request.headers()["authorization"].to_str().unwrap().contains("Credential=RENEWED/") {
+                ProxyAction::Respond(404, &[], "<Error><Code>NoSuchKey</Code></Error>")
+            } else {
+                ProxyAction::Respond(403, &[], "<Error><Code>InvalidAccessKeyId</Code></Error>")
+            }
+        });
+        let home = Scratch::new("renewed-keys")?;
+        let path = home.path().join("credentials");
+        write_keys(path.as_str(), "OLD")?;
+
+        crate::environment::run_client(&[(FILE, path.as_str()), ("AWS_ENDPOINT_URL", &server.endpoint())])?;
+        home.passed(&LogGate::new())
+    }
+}
