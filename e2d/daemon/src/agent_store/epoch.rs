@@ -131,8 +131,9 @@ impl Opened {
 
 /// Returns the first epoch, starting at `from`, that has an object under `root`.
 async fn first_used_epoch(store: &dyn Store, root: &str, from: Epoch) -> Result<Option<Epoch>, StoreError> {
-    let after = key(&format!("{root}{:020}", from.0))?;
-    let page = store.list(&prefix(root)?, Some(&after), 1).await?;
+    // `~` sorts after the previous epoch's keys. SeaweedFS would skip a directory whose own name it starts after.
+    let after = from.0.checked_sub(1).map(|previous| key(&format!("{root}{previous:020}~"))).transpose()?;
+    let page = store.list(&prefix(root)?, after.as_ref(), 1).await?;
 
     let directory = page.entries.first().and_then(|entry| entry.key.as_str().split('/').nth(1));
     let number = directory.and_then(|name| name.parse::<u64>().ok());
