@@ -104,8 +104,11 @@ impl ExtractedBackup {
     ) -> Result<StoredSnapshot, WriteError> {
         let metadata = SnapshotMetadata::of_import(&self.facts, lineage, nonce, now);
         let file = self.temp_file.file();
+        let size_bytes = file.metadata().map_err(snapshot::EncodeError::Source)?.len();
         let rewound = file.rewind().and_then(|()| file.try_clone());
         let mut source = tokio::fs::File::from_std(rewound.map_err(snapshot::EncodeError::Source)?);
-        snapshot::write(store, keys, &metadata, SnapshotForm::Bare, Compression::default(), &mut source).await
+
+        let compression = Compression::default();
+        snapshot::write_sized(store, keys, &metadata, SnapshotForm::Bare, compression, &mut source, size_bytes).await
     }
 }

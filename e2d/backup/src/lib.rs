@@ -24,6 +24,8 @@ pub mod retention;
 pub mod secrets;
 pub mod snapshot;
 pub mod store;
+#[doc(hidden)]
+pub mod transfer;
 
 pub use disk_reserve::ReservedFile;
 

@@ -40,7 +40,7 @@ pub use read::{FetchError, Prefetched, fetch, fetch_for_restore, fetch_unnamed};
 pub use replayed::{Export, Replayed, ReplayedError};
 pub(crate) use temp_file::TempFile;
 pub use temp_file::remove_stale_temp_files;
-pub use write::{SnapshotMetadata, WriteError, write};
+pub use write::{SnapshotMetadata, WriteError, write, write_sized};
 
 use e2d_core::base::id::SnapshotId;
 

@@ -196,6 +196,17 @@ pub trait Store: Send + Sync + fmt::Debug {
         source: &'a mut (dyn AsyncRead + Send + Unpin),
     ) -> BoxFuture<'a, Result<u64, StoreError>>;
 
+    /// Like [`Self::put_stream`], for a source that yields at most about `expected_bytes`. Without that, a store that
+    /// uploads in parts can run out of them at 52 GB.
+    fn put_sized_stream<'a>(
+        &'a self,
+        key: &'a Key,
+        source: &'a mut (dyn AsyncRead + Send + Unpin),
+        _expected_bytes: u64,
+    ) -> BoxFuture<'a, Result<u64, StoreError>> {
+        self.put_stream(key, source)
+    }
+
     /// Returns the timeout for transferring `bytes` of a stream, plus any data already in flight, on the slowest
     /// supported connection.
     fn patience(&self, bytes: u64) -> Duration {

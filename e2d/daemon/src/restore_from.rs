@@ -280,9 +280,11 @@ impl Selected {
         let lineage = LineageId(rand::random::<u128>().max(1));
         let nonce = Nonce(rand::random());
         let metadata = SnapshotMetadata::of_import(&facts, lineage, nonce, Timestamp::now());
+        let (size_bytes, compression) = (file.metadata()?.len(), Compression::default());
         let mut file = tokio::fs::File::from_std(file);
         let snapshot =
-            snapshot::write(store, keys, &metadata, SnapshotForm::Bare, Compression::default(), &mut file).await?;
+            snapshot::write_sized(store, keys, &metadata, SnapshotForm::Bare, compression, &mut file, size_bytes)
+                .await?;
 
         origin::record(store, lineage, &source.store.describe()).await;
         Ok(snapshot)

@@ -67,7 +67,7 @@ async fn copy_objects(Route { source, replica, .. }: &Route, snapshot: &StoredSn
             })?;
         }
 
-        match replica.store.put_stream(&data_object, &mut *download.body).await {
+        match replica.store.put_sized_stream(&data_object, &mut *download.body, download.size_bytes).await {
             // After a conflict, another node has copied the same object.
             Ok(_) | Err(StoreError::Conflict { .. }) => {}
             Err(error) => return Err(error.into()),

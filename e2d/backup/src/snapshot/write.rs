@@ -84,6 +84,20 @@ pub async fn write(
     compression: Compression,
     source: &mut (dyn AsyncRead + Send + Unpin),
 ) -> Result<StoredSnapshot, WriteError> {
+    write_sized(store, keys, metadata, form, compression, source, 0).await
+}
+
+/// Like [`write()`], for a database of about `size_bytes`. A store can then accept more than 52 GB.
+#[doc(hidden)]
+pub async fn write_sized(
+    store: &dyn Store,
+    keys: &Keys,
+    metadata: &SnapshotMetadata,
+    form: SnapshotForm,
+    compression: Compression,
+    source: &mut (dyn AsyncRead + Send + Unpin),
+    size_bytes: u64,
+) -> Result<StoredSnapshot, WriteError> {
     // Validate the metadata first, to avoid a wasted upload.
     let placeholder = super::Extent { size_bytes: 4096, sha256: Digest([0; 32]) };
     let mut manifest = metadata.manifest(Encoded { plain: placeholder, stored: placeholder }, compression);
@@ -95,7 +109,7 @@ pub async fn write(
     let key = key.map(|key| key.bind_to(&manifest));
 
     let part = if key.is_some() { Part::EncryptedData } else { Part::Data };
-    let uploaded = upload(store, &manifest.name().key(part), form, compression, key, source).await;
+    let uploaded = upload(store, &manifest.name().key(part), form, compression, key, source, size_bytes).await;
     if uploaded.is_err() && manifest.encryption.is_some() {
         // Best effort: pruning removes an orphaned key later.
         let _ = store.delete(&manifest.name().key(Part::Key)).await;
@@ -168,6 +182,7 @@ async fn upload(
     compression: Compression,
     encryption: Option<DataKey>,
     snapshot: &mut (dyn AsyncRead + Send + Unpin),
+    size_bytes: u64,
 ) -> Result<Encoded, WriteError> {
     let (to_encoder, mut encoder_input) = pipe::into_thread();
     let (encoder_output, mut from_encoder) = pipe::out_of_thread();
@@ -194,7 +209,7 @@ async fn upload(
         }
     });
 
-    let mut storing = store.put_stream(key, &mut from_encoder);
+    let mut storing = store.put_sized_stream(key, &mut from_encoder, size_bytes);
     let (encoded, stored) = tokio::select! {
         stored = &mut storing => match stored {
             // The store saw EOF or a broken pipe. Either way, the thread has finished.

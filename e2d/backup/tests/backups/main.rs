@@ -11,3 +11,4 @@ mod encryption;
 mod fixtures;
 mod snapshots;
 mod spy_store;
+mod transfers;

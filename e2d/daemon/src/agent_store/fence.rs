@@ -95,9 +95,18 @@ impl Store for FencedStore {
         key: &'a Key,
         source: &'a mut (dyn AsyncRead + Send + Unpin),
     ) -> BoxFuture<'a, Result<u64, StoreError>> {
+        self.put_sized_stream(key, source, 0)
+    }
+
+    fn put_sized_stream<'a>(
+        &'a self,
+        key: &'a Key,
+        source: &'a mut (dyn AsyncRead + Send + Unpin),
+        expected_bytes: u64,
+    ) -> BoxFuture<'a, Result<u64, StoreError>> {
         Box::pin(async move {
             self.check().await?;
-            self.store.put_stream(key, source).await
+            self.store.put_sized_stream(key, source, expected_bytes).await
         })
     }
 

@@ -83,7 +83,7 @@ impl Engine {
             created_at: jiff::Timestamp::now(),
         };
         let keys = &self.keys;
-        let snapshot = write(&**store, keys, &client, &metadata).await?;
+        let snapshot = write(&**store, keys, &client, &metadata, status.database_bytes).await?;
 
         let scratch = &self.state_dir;
         let nonce = Nonce(rand::random());
@@ -205,10 +205,11 @@ pub(crate) async fn write(
     keys: &Keys,
     client: &Client,
     statement: &SnapshotMetadata,
+    size_bytes: u64,
 ) -> Result<StoredSnapshot, String> {
     let snapshot = client.with_timeout(CHUNK_TIMEOUT).snapshot().await.map_err(|error| chain(&error))?;
     let (sink, source) = tokio::io::duplex(PIPE_BYTES);
-    write_from(store, keys, statement, source, tokio::spawn(pump(snapshot, sink, store.patience(0)))).await
+    write_from(store, keys, statement, source, size_bytes, tokio::spawn(pump(snapshot, sink, store.patience(0)))).await
 }
 
 /// Uploads a snapshot from the pipe `source`, while the task `etcd_reader` copies etcd's snapshot stream into that
@@ -221,9 +222,11 @@ async fn write_from(
     keys: &Keys,
     metadata: &SnapshotMetadata,
     mut source: DuplexStream,
+    size_bytes: u64,
     mut etcd_reader: JoinHandle<Result<(), String>>,
 ) -> Result<StoredSnapshot, String> {
-    let upload = snapshot::write(store, keys, metadata, SnapshotForm::WithDigest, Compression::default(), &mut source);
+    let (form, compression) = (SnapshotForm::WithDigest, Compression::default());
+    let upload = snapshot::write_sized(store, keys, metadata, form, compression, &mut source, size_bytes);
     let mut upload = std::pin::pin!(upload);
 
     let in_flight_data_timeout = store.patience(0);
@@ -331,7 +334,7 @@ mod tests {
             });
             let store = store.clone();
             let mut written =
-                tokio::spawn(async move { write_from(&store, &Keys::default(), &statement(), source, pump).await });
+                tokio::spawn(async move { write_from(&store, &Keys::default(), &statement(), source, 0, pump).await });
             // The paused clock does not auto-advance while a blocking thread compresses.
             let failed = loop {
                 tokio::select! {

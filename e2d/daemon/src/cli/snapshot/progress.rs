@@ -66,6 +66,15 @@ impl Store for ProgressStore {
         self.0.put_stream(key, source)
     }
 
+    fn put_sized_stream<'a>(
+        &'a self,
+        key: &'a Key,
+        source: &'a mut (dyn AsyncRead + Send + Unpin),
+        expected_bytes: u64,
+    ) -> BoxFuture<'a, Result<u64, StoreError>> {
+        self.0.put_sized_stream(key, source, expected_bytes)
+    }
+
     fn get_stream<'a>(&'a self, key: &'a Key, span: Span) -> BoxFuture<'a, Result<Option<Download>, StoreError>> {
         Box::pin(async move {
             let opened = self.0.get_stream(key, span).await?;

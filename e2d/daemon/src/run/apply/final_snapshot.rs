@@ -121,7 +121,8 @@ impl Executor {
             sealed: true,
             created_at: jiff::Timestamp::now(),
         };
-        let snapshot = write(store, &self.context.backup_keys, server.client(), &metadata).await?;
+        let snapshot =
+            write(store, &self.context.backup_keys, server.client(), &metadata, status.database_bytes).await?;
 
         // Verification needs the disk space.
         server.kill().await;

@@ -152,8 +152,9 @@ impl Executor {
 
         let metadata = self.describe_stopped(world, membership).await?;
         let mut file = tokio::fs::File::open(path).await?;
-        let keys = &self.context.backup_keys;
-        let upload = snapshot::write(&*store, keys, &metadata, SnapshotForm::Bare, Compression::default(), &mut file);
+        let (keys, compression) = (&self.context.backup_keys, Compression::default());
+        let upload =
+            snapshot::write_sized(&*store, keys, &metadata, SnapshotForm::Bare, compression, &mut file, size_bytes);
         let snapshot = timeout(limit, upload).await.map_err(|_| "uploading the snapshot timed out")??;
 
         self.context.engine()?.verify(&*store, &snapshot, metadata.node_id).await?;

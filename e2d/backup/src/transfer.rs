@@ -1,0 +1,10 @@
+//! Moves a large object over several connections, for the stores that are reached over a network.
+//!
+//! A store supplies the requests for one range or one part. This module decides how many run at once.
+
+mod concurrency;
+mod download;
+mod upload;
+
+pub use download::{Body, RANGE_BYTES, Ranges, download};
+pub use upload::{Parts, upload};
