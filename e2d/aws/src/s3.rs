@@ -13,6 +13,7 @@ mod batch;
 mod bucket;
 mod conditions;
 mod diagnose;
+mod download;
 mod error;
 mod lifecycle;
 mod request;
@@ -25,8 +26,7 @@ pub use sse::{InvalidSse, Sse};
 use crate::AwsOptions;
 use crate::connect::{Connection, ResolvedConfig, request_timeouts, response_timeout};
 use aws_sdk_s3::Client;
-use aws_sdk_s3::config::{Builder, Config, ResponseChecksumValidation};
-use aws_sdk_s3::error::ProvideErrorMetadata as _;
+use aws_sdk_s3::config::{Builder, Config};
 use aws_sdk_s3::primitives::ByteStream;
 use e2d_aws_http::{S3Settings, for_service};
 use e2d_backup::store::{
@@ -38,10 +38,6 @@ use std::fmt;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncReadExt as _};
-use tokio::sync::OnceCell;
-
-/// Larger than any S3 object, for which the limit is 5 TiB.
-const UNBOUNDED_BYTES: u64 = 1 << 50;
 
 /// The backup store for an `s3://` URL. Constructing it sends no request.
 pub struct S3Store {
@@ -51,8 +47,7 @@ pub struct S3Store {
     redirected: Mutex<Option<Client>>,
     sse: Option<Sse>,
     concurrent_parts: usize,
-    /// Set once the server has passed the conditional write probe.
-    conditions_verified: OnceCell<()>,
+    conditions: conditions::Support,
 }
 
 impl fmt::Debug for S3Store {
@@ -80,8 +75,8 @@ impl S3Store {
             connection,
             redirected: Mutex::new(None),
             sse: None,
-            concurrent_parts: upload::MAX_CONCURRENT_PARTS,
-            conditions_verified: OnceCell::new(),
+            concurrent_parts: upload::USUAL_PARTS,
+            conditions: conditions::Support::default(),
         }
     }
 
@@ -91,7 +86,7 @@ impl S3Store {
         Self { sse, ..self }
     }
 
-    /// Buffers two parts of a large upload instead of three. That is slower if the network is the bottleneck.
+    /// Starts a large upload with two concurrent parts instead of three. A fast link gets more in either case.
     #[must_use]
     pub fn with_low_memory(self) -> Self {
         Self { concurrent_parts: upload::LOW_MEMORY_PARTS, ..self }
@@ -140,10 +135,9 @@ impl S3Store {
         Ok(Some(Object { bytes, version }))
     }
 
-    /// Probes the server's support for conditional writes, unless it has already passed. Call it before relying on a
-    /// condition.
-    async fn verify_conditional_writes(&self) -> Result<(), StoreError> {
-        self.conditions_verified.get_or_try_init(|| conditions::probe(self)).await.copied()
+    /// Probes the server's support for conditional writes, unless that is known. Call it before relying on a condition.
+    async fn verify_conditional_writes(&self) -> Result<conditions::Dialect, StoreError> {
+        self.conditions.dialect(self).await
     }
 
     /// Writes a small object with a condition, without retries and without first probing that the server enforces
@@ -191,11 +185,6 @@ fn missing_etag(object: String) -> StoreError {
     StoreError::Malformed { object, source: "S3 response has no ETag".into() }
 }
 
-/// Parses the object's total size from a `Content-Range` value such as `bytes 0-9/SIZE`.
-fn total_bytes(range: &str) -> Option<u64> {
-    range.rsplit_once('/')?.1.parse().ok()
-}
-
 impl Store for S3Store {
     fn describe(&self) -> String {
         self.url("")
@@ -213,8 +202,14 @@ impl Store for S3Store {
         condition: Condition,
     ) -> BoxFuture<'a, Result<Version, StoreError>> {
         Box::pin(async move {
-            self.verify_conditional_writes().await?;
-            self.put_once(key.as_str(), bytes, &condition).await
+            let dialect = self.verify_conditional_writes().await?;
+
+            let must_exist = dialect.recreates_missing && condition != Condition::Absent;
+            if must_exist && self.get_stream(key, Span { start_bytes: 0, length_bytes: Some(0) }).await?.is_none() {
+                return Err(StoreError::Conflict { object: self.url(key.as_str()) });
+            }
+
+            self.put_once(key.as_str(), bytes, &dialect.translate(condition)).await
         })
     }
 
@@ -247,7 +242,9 @@ impl Store for S3Store {
                     self.send(list).await.map_err(|error| read_error(LIST, self.url(prefix.as_str()), error))?;
 
                 let to_entry = |object: &aws_sdk_s3::types::Object| {
-                    let key = object.key.as_ref()?.strip_prefix(&self.bucket.prefix)?;
+                    // In a versioned bucket, SeaweedFS also lists the key that it should start after.
+                    let key = object.key.as_ref().filter(|key| Some(*key) != after.as_ref())?;
+                    let key = key.strip_prefix(&self.bucket.prefix)?;
                     let size_bytes = object.size.unwrap_or_default().unsigned_abs();
                     // The stamp lets callers detect a changed object without reading it.
                     let stamp = Stamp::of(format!("{size_bytes} {:?}", object.e_tag).as_bytes());
@@ -276,49 +273,24 @@ impl Store for S3Store {
         key: &'a Key,
         source: &'a mut (dyn AsyncRead + Send + Unpin),
     ) -> BoxFuture<'a, Result<u64, StoreError>> {
-        Box::pin(upload::upload(self, key, source))
+        self.put_sized_stream(key, source, 0)
+    }
+
+    fn put_sized_stream<'a>(
+        &'a self,
+        key: &'a Key,
+        source: &'a mut (dyn AsyncRead + Send + Unpin),
+        expected_bytes: u64,
+    ) -> BoxFuture<'a, Result<u64, StoreError>> {
+        Box::pin(upload::upload(self, key, source, expected_bytes))
     }
 
     fn patience(&self, bytes: u64) -> Duration {
         upload::progress_timeout(bytes)
     }
 
-    /// Starts to download the byte range `span` of an object, or returns `None` if the object does not exist.
-    ///
-    /// The result has the size of the whole object, not of the range. A range past the end yields an empty body.
     fn get_stream<'a>(&'a self, key: &'a Key, span: Span) -> BoxFuture<'a, Result<Option<Download>, StoreError>> {
-        Box::pin(async move {
-            let first_byte = span.start_bytes.min(UNBOUNDED_BYTES);
-            let length = span.length_bytes.unwrap_or(UNBOUNDED_BYTES);
-            // An HTTP range cannot be empty. For length 0, request one byte and read none of it.
-            let last_byte = first_byte.saturating_add(length.max(1) - 1);
-
-            let get = |s3: Client| {
-                let get = s3.get_object().bucket(&self.bucket.name).key(self.full_key(key.as_str()));
-                let get = if span == Span::ALL { get } else { get.range(format!("bytes={first_byte}-{last_byte}")) };
-                // Streamed objects carry e2d's own digests. The SDK cannot validate the checksum of a multipart object,
-                // and would log that on every download.
-                let unchecked =
-                    Config::builder().response_checksum_validation(ResponseChecksumValidation::WhenRequired);
-                get.customize().config_override(unchecked).send()
-            };
-
-            let response = match self.send(get).await {
-                Ok(response) => response,
-                Err(error) if is_missing(&error) => return Ok(None),
-                // The range starts at or after the end of the object.
-                Err(error) if error.code() == Some("InvalidRange") => {
-                    let size = self.size_bytes(key).await?;
-                    return Ok(size.map(|size_bytes| Download { size_bytes, body: Box::new(tokio::io::empty()) }));
-                }
-                Err(error) => return Err(read_error(GET, self.url(key.as_str()), error)),
-            };
-
-            let response_bytes = response.content_length.unwrap_or_default().unsigned_abs();
-            let size_bytes = response.content_range.as_deref().and_then(total_bytes).unwrap_or(response_bytes);
-            let body = Box::new(response.body.into_async_read().take(length));
-            Ok(Some(Download { size_bytes, body }))
-        })
+        Box::pin(download::start(self, key, span))
     }
 
     fn delete<'a>(&'a self, key: &'a Key) -> BoxFuture<'a, Result<(), StoreError>> {

@@ -10,7 +10,7 @@ const ABORT: &str = "s3:AbortMultipartUpload";
 impl S3Store {
     /// Checks that the server enforces `If-None-Match` and `If-Match`.
     pub async fn check_conditional_writes(&self) -> Result<(), StoreError> {
-        self.verify_conditional_writes().await
+        self.verify_conditional_writes().await.map(drop)
     }
 
     /// Tries each IAM action that backups need on a hidden object, and deletes that object.

@@ -42,6 +42,12 @@ pub(super) fn is_missing<E: ProvideErrorMetadata>(error: &SdkError<E>) -> bool {
     error.code() == Some("NoSuchKey")
 }
 
+/// Returns the server's response if that says that it lacks a feature of the request.
+pub(super) fn not_implemented(error: &StoreError) -> Option<String> {
+    let response = error.source()?.downcast_ref::<ErrorResponse>()?;
+    (response.status == 501).then(|| response.to_string())
+}
+
 /// Classifies a failed read. A transient failure becomes `Unreachable`, which says nothing about the object.
 pub(super) fn read_error<E>(action: &str, object: String, error: SdkError<E>) -> StoreError
 where
@@ -93,7 +99,8 @@ where
         // A conditional write found that the object has been created, changed or deleted.
         (412, _) | (404, "NoSuchKey") => StoreError::Conflict { object },
         (401 | 403, _) | (400, "ExpiredToken" | "InvalidToken") => StoreError::Denied { object, source },
-        // Must precede the next arm, which treats every 5xx status as transient.
+        // These two must precede the arm that treats every 5xx status as transient.
+        (501, _) => StoreError::Malformed { object, source },
         (507, _) | (_, "QuotaExceeded" | "XMinioStorageFull") => StoreError::Full { object, source },
         // 409 means a concurrent write, and only a read can show which one won. `CompleteMultipartUpload` can report an
         // error in the body of a 200 response.

@@ -68,7 +68,8 @@ fn failure_message(operation: &str, error: &StoreError, advice: &str) -> String 
 async fn read(store: &S3Store) -> Result<Option<Configuration>, StoreError> {
     match store.send(|s3| s3.get_bucket_lifecycle_configuration().bucket(&store.bucket.name).send()).await {
         Ok(found) => Ok(Some(found)),
-        Err(error) if error.code() == Some("NoSuchLifecycleConfiguration") => {
+        // S3's code for a bucket without rules is `NoSuchLifecycleConfiguration`. Garage sends none.
+        Err(error) if status(&error) == Some(404) && error.code() != Some("NoSuchBucket") => {
             Ok(Some(Configuration::builder().build()))
         }
         Err(error) if status(&error) == Some(501) => Ok(None),

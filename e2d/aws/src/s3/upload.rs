@@ -1,8 +1,7 @@
 //! Uploads large objects with [multipart uploads].
 //!
-//! One part is filled while earlier ones upload, each with retries, so memory holds up to three. The object is
-//! invisible until the upload completes. A failed or cancelled upload is aborted; parts left by a crashed process are
-//! left to the bucket's lifecycle rules.
+//! Each part has its own retries. The object is invisible until the upload completes. A failed or cancelled upload is
+//! aborted; parts left by a crashed process are left to the bucket's lifecycle rules.
 //!
 //! [multipart uploads]: https://docs.aws.amazon.com/AmazonS3/latest/userguide/mpuoverview.html
 
@@ -15,19 +14,17 @@ use aws_sdk_s3::Client;
 use aws_sdk_s3::config::{Config, RequestChecksumCalculation};
 use aws_sdk_s3::primitives::ByteStream;
 use aws_sdk_s3::types::{ChecksumAlgorithm, CompletedMultipartUpload, CompletedPart};
-use bytes::{Bytes, BytesMut};
+use bytes::Bytes;
 use e2d_backup::store::{Condition, Disposition, Key, Store as _, StoreError, with_retries};
+use e2d_backup::transfer::{self, Parts};
 use e2d_support::code::Code;
-use std::io;
-use std::pin::pin;
 use std::time::Duration;
-use tokio::io::{AsyncRead, AsyncReadExt as _};
-use tokio::task::JoinSet;
+use tokio::io::AsyncRead;
 
-/// The size of every part but the last, which is S3's minimum. 10,000 parts limit an object to 52 GB (after compression).
+/// The size of the parts of all but the largest objects.
 const PART_BYTES: usize = 5 * 1024 * 1024;
-/// The maximum number of parts in flight. At the limit, the next part is read only after one of them completes.
-pub(super) const MAX_CONCURRENT_PARTS: usize = 3;
+/// The number of parts in flight on a slow link.
+pub(super) const USUAL_PARTS: usize = 3;
 /// The lowest limit at which reading and uploading still overlap.
 pub(super) const LOW_MEMORY_PARTS: usize = 2;
 /// The checksum with which the server verifies each part. It must be the same for all parts, and declared when the
@@ -44,24 +41,28 @@ const ABORT_TIMEOUT: Duration = Duration::from_secs(10);
 /// Returns how long the upload may take to accept `bytes` more from its source. One of the parts in flight must
 /// complete first, and because they share the bandwidth, they all complete at about the same time.
 pub(super) fn progress_timeout(bytes: u64) -> Duration {
-    response_timeout((MAX_CONCURRENT_PARTS * PART_BYTES) as u64 + bytes)
+    response_timeout((USUAL_PARTS * PART_BYTES) as u64 + bytes)
 }
 
-/// Uploads a stream of unknown length unless the object already exists. Returns its size.
+/// Uploads a stream unless the object already exists. Returns its size.
 pub(super) async fn upload(
     store: &S3Store,
     key: &Key,
     source: &mut (dyn AsyncRead + Send + Unpin),
+    expected_bytes: u64,
 ) -> Result<u64, StoreError> {
     let object = store.url(key.as_str());
-    let first = read_part(source).await.map_err(|source| StoreError::Source { object: object.clone(), source })?;
-    if first.len() < PART_BYTES {
+    let mut parts = Parts::new(source, expected_bytes, object.clone());
+    let first = parts.read().await?;
+    if first.len() < parts.part_bytes() {
         store.put(key, &first, Condition::Absent).await?;
         return Ok(first.len() as u64);
     }
+
     store.verify_conditional_writes().await?;
     let upload = Upload::begin(store, key, object).await?;
-    let done = match upload.send(first, source, store.concurrent_parts).await {
+    let send = |number, bytes| upload.target.clone().upload_part(number, bytes);
+    let done = match transfer::upload(first, parts, store.concurrent_parts, send).await {
         Ok((parts, size_bytes)) => upload.complete(parts).await.map(|()| size_bytes),
         Err(error) => Err(error),
     };
@@ -91,16 +92,6 @@ pub(super) async fn create(store: &S3Store, key: &str, token: &str) -> Result<St
     id.ok_or_else(|| StoreError::Malformed { object, source: "CreateMultipartUpload response has no upload ID".into() })
 }
 
-/// Reads one part. Only the last part is shorter than the part size.
-async fn read_part(source: &mut (dyn AsyncRead + Send + Unpin)) -> io::Result<Bytes> {
-    let mut part = BytesMut::with_capacity(PART_BYTES);
-    let mut source = source.take(PART_BYTES as u64);
-
-    // Reading into a full buffer would double its capacity.
-    while part.len() < PART_BYTES && source.read_buf(&mut part).await? > 0 {}
-    Ok(part.freeze())
-}
-
 /// Identifies a multipart upload in progress.
 #[derive(Clone)]
 struct Target {
@@ -120,7 +111,8 @@ impl Target {
     }
 
     async fn try_part(&self, number: i32, bytes: Bytes) -> Result<CompletedPart, StoreError> {
-        let overrides = Config::builder().timeout_config(request_timeouts(progress_timeout(0)));
+        let timeout = response_timeout((USUAL_PARTS * bytes.len().max(PART_BYTES)) as u64);
+        let overrides = Config::builder().timeout_config(request_timeouts(timeout));
         let part = self.client.upload_part().bucket(&self.bucket).key(&self.key).upload_id(&self.id);
         let algorithm = checksum(&self.client);
         let part = part.part_number(number).set_checksum_algorithm(algorithm.clone()).body(ByteStream::from(bytes));
@@ -178,59 +170,14 @@ impl Upload {
         Ok(Self { target: Target { client, bucket, key, id, token, object }, is_finished: false })
     }
 
-    /// Uploads the parts of a multipart upload concurrently: `first`, which the caller has already read, and then the
-    /// rest of `source`. Returns the parts sorted by number, as S3 requires to complete the upload, and their total
-    /// size.
-    async fn send(
-        &self,
-        first: Bytes,
-        source: &mut (dyn AsyncRead + Send + Unpin),
-        concurrent_parts: usize,
-    ) -> Result<(Vec<CompletedPart>, u64), StoreError> {
-        let failed = |source| StoreError::Source { object: self.target.object.clone(), source };
-        let mut in_flight = JoinSet::new();
-        let mut completed = Vec::new();
-        let mut number = 0;
-        let mut size_bytes = 0;
-
-        let mut next_part = first;
-        while !next_part.is_empty() {
-            number += 1;
-            size_bytes += next_part.len() as u64;
-            in_flight.spawn(self.target.clone().upload_part(number, next_part));
-
-            // Read the next part only while an upload slot is free, which bounds memory.
-            let mut reading = pin!(read_part(source));
-            next_part = loop {
-                let has_capacity = in_flight.len() < concurrent_parts;
-                tokio::select! {
-                    biased;
-                    // Report a failed part immediately, even if the source has stalled.
-                    Some(part) = in_flight.join_next() => completed.push(self.part_result(part)?),
-                    bytes = &mut reading, if has_capacity => break bytes.map_err(failed)?,
-                }
-            };
-        }
-
-        while let Some(part) = in_flight.join_next().await {
-            completed.push(self.part_result(part)?);
-        }
-
-        completed.sort_by_key(|part| part.part_number);
-        Ok((completed, size_bytes))
-    }
-
-    fn part_result(
-        &self,
-        part: Result<Result<CompletedPart, StoreError>, tokio::task::JoinError>,
-    ) -> Result<CompletedPart, StoreError> {
-        let object = || self.target.object.clone();
-        part.map_err(|error| StoreError::Unreachable { object: object(), source: error.into() })?
-    }
-
     /// Completes the upload unless the object already exists. After an ambiguous response or a conflict, the object's
     /// upload token shows whether this upload succeeded.
     async fn complete(&self, parts: Vec<CompletedPart>) -> Result<(), StoreError> {
+        // Ceph 16 ignores the condition of a completion. This leaves it only a short race.
+        if let Ok(Some(_)) = self.target.existing_token().await {
+            return Err(StoreError::Conflict { object: self.target.object.clone() });
+        }
+
         let parts = CompletedMultipartUpload::builder().set_parts(Some(parts)).build();
         with_retries(|_| Disposition::Retry, || self.complete_once(parts.clone())).await?
     }
@@ -275,13 +222,5 @@ mod tests {
     #[test]
     fn timeout_allows_concurrent_parts_on_a_slow_link() {
         assert!(progress_timeout(0) > Duration::from_mins(4));
-    }
-
-    #[tokio::test]
-    async fn full_part_has_no_spare_capacity() {
-        let part = read_part(&mut tokio::io::repeat(1)).await.unwrap();
-
-        assert_eq!(part.len(), PART_BYTES);
-        assert_eq!(part.try_into_mut().unwrap().capacity(), PART_BYTES);
     }
 }

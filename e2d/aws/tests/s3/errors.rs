@@ -27,26 +27,6 @@ async fn operation_errors(store: &dyn Store) -> Result<[Option<StoreError>; 4]> 
     ])
 }
 
-/// S1: a server that ignores conditional writes is rejected before any write depends on them.
-#[tokio::test]
-async fn server_that_ignores_conditions_is_rejected() -> Result<()> {
-    // moto does not verify signatures, so it does not notice that the proxy strips the condition headers.
-    let bucket = Fixture::moto("conditions")?;
-    bucket.proxy.set_handler(|_| ProxyAction::StripConditions);
-    let store = bucket.store("unfit")?;
-    let key = Key::new("lineage")?;
-    let large = vec![7; 9 * 1024 * 1024];
-    for result in [
-        store.put(&key, b"x", Condition::Absent).await.err(),
-        store.put_stream(&key, &mut large.as_slice()).await.err(),
-    ] {
-        let Some(error @ StoreError::Malformed { .. }) = result else { bail!("{result:?}") };
-        ensure!(format!("{error:?}").contains("If-None-Match"), "{error:?}");
-    }
-    ensure!(store.get(&key, 100).await?.is_none(), "the object was written although the server ignores conditions");
-    bucket.passed()
-}
-
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn failing_upload_buffers_a_bounded_number_of_parts() -> Result<()> {
     const SOURCE_BYTES: u64 = 100 << 20;
@@ -70,8 +50,8 @@ async fn failing_upload_buffers_a_bounded_number_of_parts() -> Result<()> {
     Ok(())
 }
 
-/// S3, T4: failed upload parts are retried, a lost write response is reported as ambiguous, and a truncated download is
-/// an error.
+/// S3, T4: failed upload parts are retried, a lost write response is reported as ambiguous, a truncated range is
+/// resumed, and a truncated small download is an error.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn network_faults_lose_no_data() -> Result<()> {
     let bucket = Fixture::versitygw("bad_line")?;
@@ -87,7 +67,10 @@ async fn network_faults_lose_no_data() -> Result<()> {
                 _ => ProxyAction::Pass,
             },
             "PUT" if path.ends_with("/lost") => ProxyAction::DropResponse,
-            "GET" if path.ends_with("/large") && request.headers().get("range").is_none() => {
+            "GET" if request.headers().get("range").is_some_and(|range| range == "bytes=0-4194303") => {
+                ProxyAction::TruncateResponse(1000)
+            }
+            "GET" if request.headers().get("range").is_some_and(|range| range == "bytes=0-1999") => {
                 ProxyAction::TruncateResponse(1000)
             }
             _ => ProxyAction::Pass,
@@ -123,13 +106,14 @@ async fn network_faults_lose_no_data() -> Result<()> {
     .await?;
 
     let mut found = Vec::new();
-    let Some(mut download) = store.get_stream(&key, Span::ALL).await? else { bail!("the uploaded object is missing") };
+    let start = Span { start_bytes: 0, length_bytes: Some(2000) };
+    let Some(mut download) = store.get_stream(&key, start).await? else { bail!("the uploaded object is missing") };
     ensure!(download.body.read_to_end(&mut found).await.is_err(), "a truncated download reported success");
     ensure!(found.len() == 1000 && download.size_bytes == large.len() as u64);
-    let Some(mut rest) = store.get_stream(&key, Span::from(1000)).await? else {
-        bail!("the uploaded object is missing")
-    };
-    rest.body.read_to_end(&mut found).await?;
+
+    found.clear();
+    let Some(mut whole) = store.get_stream(&key, Span::ALL).await? else { bail!("the uploaded object is missing") };
+    whole.body.read_to_end(&mut found).await?;
     ensure!(found == large, "the download differs from the upload ({} bytes received)", found.len());
 
     let lost = Key::new("lost")?;
@@ -139,6 +123,23 @@ async fn network_faults_lose_no_data() -> Result<()> {
         store.get(&lost, 10).await?.is_some_and(|found| found.bytes == b"x"),
         "the write whose response was lost did not take effect"
     );
+    bucket.passed()
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_download_never_mixes_two_versions_of_an_object() -> Result<()> {
+    let bucket = Fixture::versitygw("replaced")?;
+    let (store, key) = (bucket.store("replaced")?, Key::new("large")?);
+    store.put_stream(&key, &mut tokio::io::repeat(1).take(6 << 20)).await?;
+    let Some(mut download) = store.get_stream(&key, Span::ALL).await? else { bail!("the object is missing") };
+
+    store.delete(&key).await?;
+    store.put_stream(&key, &mut tokio::io::repeat(2).take(6 << 20)).await?;
+    let mut found = Vec::new();
+    let end = download.body.read_to_end(&mut found).await;
+
+    ensure!(format!("{end:?}").contains("replaced during its download"), "{end:?}");
+    ensure!(!found.contains(&2), "the download has bytes of the new version");
     bucket.passed()
 }
 
@@ -177,6 +178,19 @@ async fn listing_continues_past_an_empty_page() -> Result<()> {
     let (endpoint, _) = serve_list_pages(vec!["<IsTruncated>true</IsTruncated>"]).await?;
     let without_token = store(endpoint, "a")?.list(&Prefix::default(), None, 10).await;
     ensure!(matches!(without_token, Err(StoreError::Malformed { .. })), "{without_token:?}");
+    Ok(())
+}
+
+#[tokio::test]
+async fn listing_omits_the_key_that_it_starts_after() -> Result<()> {
+    let repeated = "<IsTruncated>true</IsTruncated><NextContinuationToken>more</NextContinuationToken>\
+        <Contents><Key>a/first</Key><Size>1</Size></Contents>";
+    let last = "<IsTruncated>false</IsTruncated><Contents><Key>a/second</Key><Size>1</Size></Contents>";
+    let (endpoint, _) = serve_list_pages(vec![repeated, last]).await?;
+
+    let page = store(endpoint, "a")?.list(&Prefix::default(), Some(&Key::new("first")?), 1).await?;
+
+    ensure!(page.entries.iter().map(|entry| entry.key.as_str()).eq(["second"]), "{page:?}");
     Ok(())
 }
 

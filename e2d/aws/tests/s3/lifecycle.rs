@@ -9,8 +9,11 @@ use aws_sdk_s3::types::{
 };
 use e2d_aws::{Bucket, S3Store};
 use e2d_backup::store::{RuleMode, RuleReport, StoreError};
-use e2d_testkit::{ProxyAction, S3Server};
+use e2d_testkit::{Proxy, ProxyAction, S3Server};
 use std::sync::atomic::{AtomicBool, Ordering};
+
+/// What a store's cleanup rules cover.
+const SCOPES: [&str; 6] = ["archives/", "keys/", "segments/", "writer", ".probe", "liveness/"];
 
 fn expiring(id: &str, prefix: &str) -> Result<LifecycleRule> {
     let rule = LifecycleRule::builder().id(id).status(ExpirationStatus::Enabled);
@@ -38,10 +41,12 @@ async fn lifecycle_update_preserves_unrelated_rules() -> Result<()> {
         rule.abort_incomplete_multipart_upload.as_ref().is_some_and(|what| what.days_after_initiation > Some(0))
     };
     ensure!(found.iter().all(aborts_incomplete_uploads), "{found:?}");
-    ensure!(names().await? == ["e2d one/archives/", "e2d one/keys/", "e2d one/segments/"]);
+    ensure!(names().await? == SCOPES.map(|scope| format!("e2d one/{scope}")));
+    let days = found.iter().filter_map(|rule| rule.noncurrent_version_expiration()?.noncurrent_days);
+    ensure!(days.eq([30, 30, 30, 1, 1, 1]), "{found:?}");
     bucket.set(vec![expiring("logs", "logs/")?, expiring("E2DLifecycle-one/", "one/")?]).await?;
     ensure!(one.tidy().await?.is_empty() && other.tidy().await?.is_empty());
-    let all = ["one", "other"].map(|of| ["archives", "keys", "segments"].map(|dir| format!("e2d {of}/{dir}/")));
+    let all = ["one", "other"].map(|of| SCOPES.map(|scope| format!("e2d {of}/{scope}")));
     ensure!(names().await? == [&["logs".to_owned()], all.as_flattened()].concat(), "{:?}", names().await?);
     bucket.set(vec![expiring("everything", "")?]).await?;
     let dangers = one.tidy().await?;
@@ -49,7 +54,7 @@ async fn lifecycle_update_preserves_unrelated_rules() -> Result<()> {
         dangers.first().context("no dangerous rule was reported")?.contains("\"everything\" deletes objects"),
         "{dangers:?}"
     );
-    ensure!(names().await?.len() == 4);
+    ensure!(names().await?.len() == 1 + SCOPES.len());
     bucket.passed()
 }
 
@@ -120,7 +125,7 @@ async fn go_e2d_rule_is_reported_until_it_is_removed() -> Result<()> {
         }
     });
     bucket.manage("one").await?;
-    ensure!(bucket.rules().await?.len() == 3);
+    ensure!(bucket.rules().await?.len() == SCOPES.len());
     bucket.passed()
 }
 
@@ -157,7 +162,10 @@ async fn merging_keeps_the_bucket_owners_rules_and_converges() -> Result<()> {
     let before = bucket.rules().await?;
     bucket.manage("one").await?;
     let rules = bucket.rules().await?;
-    ensure!(rules.len() == 4 && rules[0] == before[0] && rules.iter().all(|rule| rule.filter.is_none()), "{rules:?}");
+    ensure!(
+        rules.len() == 1 + SCOPES.len() && rules[0] == before[0] && rules.iter().all(|rule| rule.filter.is_none()),
+        "{rules:?}"
+    );
 
     // The owner adds a longer retention after one cluster has written its rules, and before the other does.
     bucket.set(vec![expiring("logs", "logs/")?]).await?;
@@ -170,7 +178,7 @@ async fn merging_keeps_the_bucket_owners_rules_and_converges() -> Result<()> {
     bucket.manage("other").await?;
     let rules = bucket.rules().await?;
     let days = rules.iter().filter_map(|rule| rule.noncurrent_version_expiration()?.noncurrent_days);
-    ensure!(rules.len() == 8 && days.eq([365]), "{rules:?}");
+    ensure!(rules.len() == 2 + 2 * SCOPES.len() && days.eq([365]), "{rules:?}");
 
     bucket.deny_writes();
     bucket.manage("one").await?;
@@ -184,6 +192,17 @@ async fn a_server_without_lifecycle_rules_gives_an_empty_report() -> Result<()> 
     let report = store(bucket.server.endpoint(), "one")?.lifecycle_rules(RuleMode::Manage).await;
     ensure!(report == RuleReport::default(), "{report:?}");
     bucket.passed()
+}
+
+#[tokio::test]
+async fn not_found_means_no_rules_unless_the_bucket_is_missing() -> Result<()> {
+    let server = Proxy::mock()?;
+    let check = async || anyhow::Ok(store(server.endpoint(), "one")?.lifecycle_rules(RuleMode::Check).await);
+    ensure!(check().await? == RuleReport::default());
+
+    server.set_handler(|_| ProxyAction::Respond(404, &[], "<Error><Code>NoSuchBucket</Code></Error>"));
+    ensure!(check().await?.unreadable.is_some_and(|why| why.contains("NoSuchBucket")));
+    Ok(())
 }
 
 #[tokio::test]

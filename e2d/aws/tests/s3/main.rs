@@ -1,6 +1,8 @@
 //! Integration tests of the S3 and KMS backends against real servers.
 
 #[cfg(test)]
+mod conditions;
+#[cfg(test)]
 mod contract;
 #[cfg(test)]
 mod credentials;

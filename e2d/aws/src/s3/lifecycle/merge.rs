@@ -3,20 +3,25 @@
 //! The cleanup rules remove only what no listing shows: incomplete uploads, noncurrent versions and delete markers.
 
 use super::{is_go_rule, overlaps};
+use crate::s3::conditions::PROBE_PREFIX;
 use aws_sdk_s3::types::{
     AbortIncompleteMultipartUpload, ExpirationStatus, LifecycleExpiration, LifecycleRule, LifecycleRuleFilter,
     NoncurrentVersionExpiration,
 };
+use e2d_backup::liveness;
 
 const INCOMPLETE_UPLOAD_DAYS: i32 = 7;
-const NONCURRENT_DAYS: i32 = 30;
+/// The key prefixes that get a rule, with the days that their noncurrent versions are kept. An agent rewrites its lease
+/// every few seconds, and no restore needs an old lease, probe or challenge.
+const SCOPES: [(&str, i32); 6] =
+    [("archives/", 30), ("keys/", 30), ("segments/", 30), ("writer", 1), (PROBE_PREFIX, 1), (liveness::PREFIX, 1)];
 
 /// Returns the rules without Go e2d's expiry rule for this prefix.
 pub(super) fn without_go_rule(rules: &[LifecycleRule], prefix: &str) -> Vec<LifecycleRule> {
     rules.iter().filter(|rule| !is_go_rule(rule, prefix)).cloned().collect()
 }
 
-/// Adds e2d's cleanup rule for each backup directory under `prefix` to a bucket's lifecycle rules. These remove
+/// Adds e2d's cleanup rule for each of the [`SCOPES`] under `prefix` to a bucket's lifecycle rules. These remove
 /// noncurrent versions, delete markers and incomplete multipart uploads. A cleanup rule that already exists keeps its
 /// position and any edits, so a second merge changes nothing.
 ///
@@ -26,9 +31,9 @@ pub(super) fn with_cleanup_rules(mut rules: Vec<LifecycleRule>, prefix: &str) ->
     // S3 rejects a configuration that mixes `Filter` with the legacy top-level `Prefix`.
     let is_legacy = rules.iter().any(|rule| rule.filter.is_none());
 
-    for directory in ["archives/", "keys/", "segments/"] {
-        let scope = format!("{prefix}{directory}");
-        let Some(mut cleanup) = cleanup_rule(&scope, is_legacy) else { continue };
+    for (name, noncurrent_days) in SCOPES {
+        let scope = format!("{prefix}{name}");
+        let Some(mut cleanup) = cleanup_rule(&scope, noncurrent_days, is_legacy) else { continue };
         let position = rules.iter().position(|rule| rule.id == cleanup.id);
         if let Some(position) = position {
             cleanup = rules.remove(position);
@@ -57,13 +62,13 @@ pub(super) fn with_cleanup_rules(mut rules: Vec<LifecycleRule>, prefix: &str) ->
     rules
 }
 
-fn cleanup_rule(scope: &str, is_legacy: bool) -> Option<LifecycleRule> {
+fn cleanup_rule(scope: &str, noncurrent_days: i32, is_legacy: bool) -> Option<LifecycleRule> {
     let uploads = AbortIncompleteMultipartUpload::builder().days_after_initiation(INCOMPLETE_UPLOAD_DAYS).build();
     let rule = LifecycleRule::builder()
         .id(format!("e2d {scope}"))
         .status(ExpirationStatus::Enabled)
         .abort_incomplete_multipart_upload(uploads)
-        .noncurrent_version_expiration(NoncurrentVersionExpiration::builder().noncurrent_days(NONCURRENT_DAYS).build())
+        .noncurrent_version_expiration(NoncurrentVersionExpiration::builder().noncurrent_days(noncurrent_days).build())
         .expiration(LifecycleExpiration::builder().expired_object_delete_marker(true).build());
     #[expect(deprecated, reason = "the bucket's other rules use the legacy format")]
     let rule =
