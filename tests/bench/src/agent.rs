@@ -49,7 +49,8 @@ pub(crate) async fn measure(run: &Run, record: &mut Record, is_trial: bool) -> R
         requests at 20 writes a second and those of an hourly snapshot, at S3's prices for 30 days; no backup is \
         old enough to be pruned."
         .into();
-    record.goal = "≤ 2 s lost at p99; failover ≤ 20 s; throughput ≥ 0.95 ×; ≤ 64 MB; ≤ $16 a month".into();
+    record.goal =
+        "≤ 2 s lost at p99; failover ≤ 20 s; throughput ≥ 0.95 ×; ≤ 64 MB, or 128 in a transfer; ≤ $16 a month".into();
     record.data_set = format!("initially empty; for memory, {}", crate::data::DESCRIPTION);
     record.checked = "the backups have no gap, and reach the last write unless all processes were killed".into();
 

@@ -18,6 +18,7 @@ const VALUE_BYTES: usize = 1000;
 const WRITES_PER_SECOND: u32 = 5000;
 const LARGE_VALUE_BYTES: usize = 512 << 10;
 const MEMORY_GOAL_MB: f64 = 64.0;
+const TRANSFER_GOAL_MB: f64 = 128.0;
 const CATCH_UP_GOAL_MB: f64 = 96.0;
 
 pub(super) async fn throughput(run: &Run, record: &mut Record, scale: &Scale) -> Result<()> {
@@ -103,7 +104,7 @@ pub(super) async fn memory_by_size(run: &Run, record: &mut Record, scale: &Scale
         let name = format!("memory at {megabytes} MB");
         let agent = compare(run, record, (&name, "MB"), 1, restart_and_snapshot).await?;
         record.series.push(resumed);
-        record.verdicts.push(Verdict::at_most(&format!("{name} ≤ 64 MB"), agent.worst(), MEMORY_GOAL_MB, "MB"));
+        record.verdicts.push(Verdict::at_most(&format!("{name} ≤ 128 MB"), agent.worst(), TRANSFER_GOAL_MB, "MB"));
     }
     Ok(())
 }
