@@ -12,6 +12,8 @@ use std::time::{Duration, Instant};
 
 /// How long the snapshot download takes: longer than Go e2d's one-minute timeout.
 const DOWNLOAD_TIME: Duration = Duration::from_secs(65);
+/// How many connections a download uses on a slow link. The proxy throttles each by itself.
+const CONNECTIONS: u64 = 2;
 
 /// S9 S21: the cluster is restored to an earlier revision, after a dry run. It can then be restored to the later
 /// revision, because the old epoch's backups are kept.
@@ -96,7 +98,7 @@ mod slow {
         let sizes =
             snapshots.read_dir_utf8()?.map(|entry| Ok(entry?.metadata()?.len())).collect::<Result<Vec<u64>>>()?;
         let stored = sizes.into_iter().max().context("there is no snapshot")?;
-        let bytes_per_second = usize::try_from(stored / DOWNLOAD_TIME.as_secs())?;
+        let bytes_per_second = usize::try_from(stored / CONNECTIONS / DOWNLOAD_TIME.as_secs())?;
         proxy.set_handler(move |request| {
             if request.uri().path().contains(".db.zst") {
                 ProxyAction::Throttle(bytes_per_second)
