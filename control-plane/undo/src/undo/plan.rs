@@ -30,6 +30,8 @@ use jiff::Timestamp;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::ops::Range;
 
+const SLICE_CONTROLLERS: [&str; 2] = ["endpointslice-controller.k8s.io", "endpointslicemirroring-controller.k8s.io"];
+
 #[derive(Debug, Default)]
 pub(super) struct World {
     pub(super) options: Options,
@@ -307,8 +309,12 @@ impl World {
     fn is_generated(&self, name: &Name, object: &Object) -> bool {
         match name.resource.as_str() {
             "pods" | "ipaddresses" | "volumeattachments" => true,
-            // Those of a Service without a selector are maintained by its user.
-            "endpointslices" => !object.owners.is_empty(),
+            // Those of a Service without a selector are maintained by its user. An orphan keeps its controller's label.
+            "endpointslices" => {
+                let manager = object.labels.get("endpointslice.kubernetes.io/managed-by");
+                !object.owners.is_empty()
+                    || manager.is_some_and(|manager| SLICE_CONTROLLERS.contains(&manager.as_str()))
+            }
             "endpoints" => {
                 let service = self.past.get(&Name { resource: "services".into(), ..name.clone() });
                 service.is_some_and(|service| matches!(service.details, Details::Service { has_selector: true, .. }))

@@ -271,3 +271,17 @@ fn replacing_spares_namespaces_and_claims_in_use() {
     world.claim_users.insert(name(CLAIM), "in use".into());
     assert_eq!(refused(&world), ["persistentvolumeclaims", "persistentvolumes"]);
 }
+
+#[test]
+fn an_endpoint_slice_without_an_owner_is_restored_only_if_it_is_a_users() {
+    for (manager, is_restored) in [("endpointslice-controller.k8s.io", false), ("staff", true)] {
+        let (slice, mut past) = object("endpointslices/shop/web-1", &[]);
+        past.labels.insert("endpointslice.kubernetes.io/managed-by".into(), manager.into());
+        let mut world = shop("namespaces/shop");
+        world.past.insert(slice.clone(), past);
+
+        let verdicts = plan(&world).verdicts;
+
+        assert_eq!(verdicts[&slice] == Verdict::Restore, is_restored, "{manager}: {:?}", verdicts[&slice]);
+    }
+}
