@@ -125,6 +125,7 @@ impl Registrar {
         config.read_timeout = Some(REQUEST_TIMEOUT);
         // The server is on loopback, so ignore proxy variables.
         config.proxy_url = None;
+        crate::support::kube_client::identify(&mut config);
 
         let client = Client::try_from(config).map_err(|source| api_error("client setup", source))?;
         Ok(Self(client))

@@ -64,11 +64,15 @@ pub(crate) async fn config(kubeconfig: Result<Kubeconfig, KubeconfigError>, cont
     // Otherwise the time that a pooled connection was idle counts against the next request's timeout.
     config.reset_reader_on_write = true;
     config.default_retry = false;
-    // The API server takes a write's field manager from this, by which `history` tells our writes from people's.
-    config.headers.push((USER_AGENT, HeaderValue::from_static("control-plane")));
+    identify(&mut config);
     // Proxy support is not compiled in, and HTTPS_PROXY would make the client fail even for hosts in NO_PROXY.
     config.proxy_url = None;
     Ok(config)
+}
+
+/// The API server takes a write's field manager from the user agent, by which `history` tells our writes from people's.
+pub(crate) fn identify(config: &mut Config) {
+    config.headers.push((USER_AGENT, HeaderValue::from_static("control-plane")));
 }
 
 /// Describes a failed request in one line, without kube's debug dump of the response.

@@ -1,10 +1,11 @@
 //! Tells the edits of people from those of Kubernetes and of other programs, by their field managers.
 
-use super::{Action, Cause, Change, OWN_MANAGERS, Visitor, is_infrastructure, is_own, is_transient};
+use super::{Action, Cause, Change, OWN_MANAGERS, UNDO_MANAGER, Visitor, is_infrastructure, is_own, is_transient};
 use crate::document::{self, Inverse, is_kubernetes, quick};
 use crate::name::Name;
 use crate::timeline::{Edit, Timeline};
 use anyhow::Result;
+use jiff::{SignedDuration, Timestamp};
 use serde_json::Value;
 use std::collections::BTreeMap;
 
@@ -12,6 +13,10 @@ use std::collections::BTreeMap;
 const MAX_EDITS: usize = 10;
 /// Prefixes of the taints with which Kubernetes follows a Node's conditions.
 const SYSTEM_TAINTS: [&str; 2] = ["node.kubernetes.io/", "node.cloudprovider.kubernetes.io/"];
+/// Ends the taints that CSI drivers and CNI plugins remove once they run on a Node.
+const STARTUP_TAINT: &str = "/agent-not-ready";
+/// For this long after a Node registers, add-ons label and annotate it.
+const SETUP_TIME: SignedDuration = SignedDuration::from_mins(10);
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Author {
@@ -55,7 +60,7 @@ pub(crate) fn author(name: &Name, old: &[u8], new: &[u8]) -> Option<Author> {
 fn is_removal_by_kubernetes(name: &Name, old: &Value, new: &Value) -> bool {
     let is_controlled =
         document::items(&new["metadata"]["ownerReferences"]).iter().any(|one| one["controller"] == true);
-    let is_maintained = is_controlled || matches!(name.resource.as_str(), "endpoints" | "nodes");
+    let is_maintained = is_controlled || matches!(name.resource.as_str(), "csinodes" | "endpoints" | "nodes");
 
     // The kubelet sets labels, but removes none.
     let has_same_labels = old["metadata"]["labels"] == new["metadata"]["labels"];
@@ -67,7 +72,7 @@ fn is_removal_by_kubernetes(name: &Name, old: &Value, new: &Value) -> bool {
 fn without_system_taints(object: &Value) -> Value {
     let is_system_taint = |taint: &Value| {
         let key = taint["key"].as_str().unwrap_or_default();
-        SYSTEM_TAINTS.iter().any(|prefix| key.starts_with(prefix))
+        SYSTEM_TAINTS.iter().any(|prefix| key.starts_with(prefix)) || key.ends_with(STARTUP_TAINT)
     };
 
     let mut object = object.clone();
@@ -110,10 +115,11 @@ pub(super) fn classify<'a>(timeline: &Timeline<'_>, name: &Name, edits: &'a [Edi
     let cause = |edit: &Edit, author: &Author| {
         let is_own_manager = OWN_MANAGERS.iter().any(|manager| author.is(manager));
         let is_controller = controllers.iter().flatten().any(|manager| author.is(manager));
+        let is_routine = is_own_manager || is_controller || is_own(name) || name.helm_release().is_some();
 
         if *author == Author::Kubernetes {
             Cause::System
-        } else if is_own_manager || is_controller || is_own(name) || name.helm_release().is_some() {
+        } else if is_routine || sets_up_a_node(timeline, name, edit, author) {
             Cause::Routine
         } else if counts[author] > MAX_EDITS {
             Cause::Program
@@ -124,6 +130,20 @@ pub(super) fn classify<'a>(timeline: &Timeline<'_>, name: &Name, edits: &'a [Edi
         }
     };
     Ok(authors.iter().map(|(edit, author)| (*edit, cause(edit, author))).collect())
+}
+
+/// Returns whether a program changed only the labels or annotations of a new Node.
+fn sets_up_a_node(timeline: &Timeline<'_>, name: &Name, edit: &Edit, author: &Author) -> bool {
+    let is_by_program = matches!(author, Author::Manager(manager) if !manager.starts_with("kubectl"));
+    if name.resource != "nodes" || !is_by_program || author.is(UNDO_MANAGER) {
+        return false;
+    }
+    let (Ok(old), Ok(new)) = (timeline.document(name, edit.before), timeline.document(name, edit.after)) else {
+        return false;
+    };
+
+    let created = new["metadata"]["creationTimestamp"].as_str().and_then(|time| time.parse::<Timestamp>().ok());
+    old["spec"] == new["spec"] && created.is_some_and(|created| edit.moment.time.duration_since(created) < SETUP_TIME)
 }
 
 /// Returns the managers that gave an object its owners, or `None` if it has no controlling owner.

@@ -50,6 +50,31 @@ fn an_edit_is_judged_by_its_manager_and_its_object() {
 }
 
 #[test]
+fn a_program_labels_a_node_routinely_only_while_it_is_new() {
+    let (new, old) = ("1970-01-01T00:00:01Z", "1969-12-31T00:00:00Z");
+    let label = json!({"metadata": {"labels": {"a": "b"}}});
+    let cordon = json!({"metadata": {}, "spec": {"unschedulable": true}});
+
+    for (created, manager, edit, expected) in [
+        (new, "nfd-master", &label, Cause::Routine),
+        (old, "nfd-master", &label, DOUBTFUL),
+        (new, "kubectl-label", &label, DOUBTFUL),
+        (new, "k9s", &cordon, DOUBTFUL),
+    ] {
+        let dated = |mut node: Value| {
+            node["metadata"]["creationTimestamp"] = created.into();
+            node
+        };
+        let (before, after) = (dated(json!({})), dated(by(manager, edit.clone())));
+
+        let key = "minions/a";
+        let found = causes(key, |all| all.write(key, before.clone()), |all| all.write(key, after.clone()));
+
+        assert_eq!(found, [Err(expected)], "{created} {manager}");
+    }
+}
+
+#[test]
 fn only_its_controller_edits_an_owned_object_routinely() {
     let key = "secrets/shop/generated";
     let version = |value: usize, person: Option<&str>| {
@@ -100,6 +125,8 @@ fn a_removal_is_kubernetes_own_only_where_it_maintains_the_field() {
     for (key, before, after, expected) in [
         ("services/endpoints/shop/a", by("kube-controller-manager", json!({"subsets": [1]})), json!({}), Cause::System),
         ("minions/a", taint("node.kubernetes.io/not-ready"), without_taints.clone(), Cause::System),
+        ("minions/a", taint("ebs.csi.aws.com/agent-not-ready"), without_taints.clone(), Cause::System),
+        ("csinodes/a", by("kubelet", json!({"spec": {"drivers": [1]}})), json!({"spec": {}}), Cause::System),
         ("minions/a", taint("dedicated"), without_taints, DOUBTFUL),
         ("minions/a", by("kubelet", json!({"metadata": {"labels": {"a": "b"}}})), json!({}), DOUBTFUL),
     ] {
