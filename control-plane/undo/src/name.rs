@@ -40,7 +40,7 @@ const SHORT_NAMES: &str = "cj=cronjobs cm=configmaps crd=customresourcedefinitio
     sts=statefulsets svc=services";
 
 /// Identifies an object.
-#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize)]
 #[expect(clippy::struct_field_names, reason = "these are Kubernetes' terms")]
 pub(crate) struct Name {
     /// The plural name, followed by the API group if the key has one: `pods`, `widgets.example.com`.

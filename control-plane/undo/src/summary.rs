@@ -109,7 +109,7 @@ async fn read_epoch(backups: &Backups, keyring: &Keyring, query: &Query<'_>, mut
 
     loop {
         let mut timeline = Timeline::new(keyring, start)?;
-        timeline.read_state(backups, &|_| true).await?;
+        timeline.read_state_on_demand(backups).await?;
         timeline.read_changes(backups, None, &|_| true).await?;
 
         let Some(rollback) = timeline.rollback else {

@@ -3,6 +3,7 @@
 //! Memory holds only what links objects to each other, and only the versions that an undo can ask for: an object's
 //! first and last, the one at the start of each deletion, and those on both sides of each edit.
 
+mod deferred;
 #[cfg(test)]
 pub(crate) mod fixture;
 pub(crate) mod graph;
@@ -15,6 +16,7 @@ use crate::object::{Header, Object};
 use crate::spool::{Span, Spool};
 use crate::{Keyring, Point, Window, change};
 use anyhow::Result;
+use deferred::Deferred;
 use jiff::{SignedDuration, Timestamp};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -58,6 +60,18 @@ pub(crate) struct Version {
 }
 
 impl Version {
+    fn new(revision: i64, span: Span, plain: &[u8]) -> Self {
+        let header = Header::read(plain).unwrap_or_default();
+
+        Self {
+            revision,
+            state: if header.is_terminating || header.is_uninstalling { State::Terminating } else { State::Live },
+            uid: Uid::of(&header.uid),
+            parents: header.owners.iter().chain(&header.service_account_uid).map(|uid| Uid::of(uid)).collect(),
+            span,
+        }
+    }
+
     pub(crate) fn has_no_parent(&self) -> bool {
         self.parents.is_empty()
     }
@@ -100,6 +114,7 @@ pub(crate) struct Timeline<'a> {
     pub(crate) rollback: Option<i64>,
     pub(crate) spool: Spool,
     versions: BTreeMap<Name, Vec<Version>>,
+    deferred: Deferred,
     /// When each Node's Lease was last renewed in the window.
     heartbeats: BTreeMap<String, Timestamp>,
     /// The backup time of the last renewal of a Lease in `kube-system`.
@@ -122,6 +137,7 @@ impl<'a> Timeline<'a> {
             rollback: None,
             spool: Spool::new()?,
             versions: BTreeMap::new(),
+            deferred: Deferred::default(),
             heartbeats: BTreeMap::new(),
             last_renewal: None,
             pinned_until: revision,
@@ -132,20 +148,25 @@ impl<'a> Timeline<'a> {
     /// Reads the selected objects at the start of the window.
     pub(crate) async fn read_state(&mut self, backups: &Backups, selects: Selects<'_>) -> Result<()> {
         let revision = self.window.after;
-        let mut add = |moment: Moment, event: Event<'_>| {
-            match event {
-                // Events expire with their etcd lease, and are never restored.
-                Event::Put { name, stored, .. } if name.resource != "events" && selects(&name) => {
-                    let plain = self.keyring.decrypt(&name, stored).unwrap_or_default();
-                    let version = self.version(moment.revision, stored, &plain)?;
-                    self.versions.insert(name, vec![version]);
-                }
-                Event::Delete(name) => drop(self.versions.remove(&name)),
-                _ => {}
-            }
-            Ok(())
+        let mut add = |moment: Moment, event: Event<'_>| match &event {
+            Event::Put { name, .. } if !selects(name) => Ok(()),
+            _ => self.add_to_state(moment, event),
         };
         backups.state(PREFIX, revision, &mut add).await
+    }
+
+    fn add_to_state(&mut self, moment: Moment, event: Event<'_>) -> Result<()> {
+        match event {
+            // Events expire with their etcd lease, and are never restored.
+            Event::Put { name, stored, .. } if name.resource != "events" => {
+                let plain = self.keyring.decrypt(&name, stored).unwrap_or_default();
+                let version = Version::new(moment.revision, self.spool.push(stored)?, &plain);
+                self.versions.insert(name, vec![version]);
+            }
+            Event::Delete(name) => drop(self.versions.remove(&name)),
+            _ => {}
+        }
+        Ok(())
     }
 
     /// Extends the window to a revision, or to the latest backup.
@@ -176,7 +197,7 @@ impl<'a> Timeline<'a> {
             Event::Put { name, .. } | Event::Delete(name) if name.resource == "events" => {}
             Event::Put { name, is_new: false, stored } if name.resource == "leases" => self.renew(name, moment, stored),
             Event::Put { name, stored, .. } => self.put(name, moment, stored)?,
-            Event::Delete(name) => self.delete(name, moment),
+            Event::Delete(name) => self.delete(name, moment)?,
         }
 
         self.window.until = moment.revision;
@@ -207,8 +228,10 @@ impl<'a> Timeline<'a> {
     }
 
     fn put(&mut self, name: Name, moment: Moment, stored: &[u8]) -> Result<()> {
+        self.index_if_deferred(&name)?;
+
         let plain = self.keyring.decrypt(&name, stored).unwrap_or_default();
-        let version = self.version(moment.revision, stored, &plain)?;
+        let version = Version::new(moment.revision, self.spool.push(stored)?, &plain);
 
         let previous = self.at(&name, moment.revision).filter(|previous| previous.state == State::Live).cloned();
         let gains_owner = previous.as_ref().is_some_and(|previous| {
@@ -261,7 +284,9 @@ impl<'a> Timeline<'a> {
         versions.push(version);
     }
 
-    fn delete(&mut self, name: Name, moment: Moment) {
+    fn delete(&mut self, name: Name, moment: Moment) -> Result<()> {
+        self.index_if_deferred(&name)?;
+
         let versions = self.versions.get(&name).map(Vec::as_slice).unwrap_or_default();
         let was_terminating = versions.last().is_some_and(|last| last.state == State::Terminating);
         let began_in_window = was_terminating && versions.iter().any(|version| version.state == State::Live);
@@ -277,6 +302,7 @@ impl<'a> Timeline<'a> {
             span: Span::default(),
         };
         self.versions.entry(name).or_default().push(tombstone);
+        Ok(())
     }
 
     fn add_deletion(&mut self, name: &Name, moment: Moment) {
@@ -297,18 +323,6 @@ impl<'a> Timeline<'a> {
 
         let before_window = stored["spec"]["renewTime"].as_str()?.parse().ok();
         before_window.max(self.heartbeats.get(node).copied())
-    }
-
-    fn version(&mut self, revision: i64, stored: &[u8], plain: &[u8]) -> Result<Version> {
-        let header = Header::read(plain).unwrap_or_default();
-
-        Ok(Version {
-            revision,
-            state: if header.is_terminating || header.is_uninstalling { State::Terminating } else { State::Live },
-            uid: Uid::of(&header.uid),
-            parents: header.owners.iter().chain(&header.service_account_uid).map(|uid| Uid::of(uid)).collect(),
-            span: self.spool.push(stored)?,
-        })
     }
 
     pub(crate) fn names(&self) -> impl Iterator<Item = &Name> {

@@ -1,7 +1,9 @@
-//! Compares two protobuf values without decoding them, because most writes of a day only change a status.
+//! Compares two values without decoding them, because most writes of a day only change a status.
 
 use super::{is_controller_annotation, schema};
 use crate::protobuf::{self, Message, meta};
+use serde_json::value::RawValue;
+use std::collections::BTreeMap;
 
 const METADATA: u32 = 1;
 
@@ -15,11 +17,28 @@ mod entry {
 
 /// Returns whether two decrypted values are known to have the same `content`.
 pub(crate) fn have_same_content(old: &[u8], new: &[u8]) -> bool {
-    let (Some(old), Some(new)) = (protobuf::envelope(old), protobuf::envelope(new)) else { return false };
+    let (Some(old), Some(new)) = (protobuf::envelope(old), protobuf::envelope(new)) else {
+        return json_content(old).is_some_and(|old| Some(old) == json_content(new));
+    };
 
     let fields = schema::kind(&new.get(1).get(1).text(), &new.get(1).get(2).text()).unwrap_or_default();
     let status = fields.iter().find(|field| field.name == "status").map(|field| field.number);
     content_fields(old.get(2), status).eq(content_fields(new.get(2), status))
+}
+
+/// Returns the text of a JSON object's fields, without its status, and of its labels and annotations.
+fn json_content(json: &[u8]) -> Option<[BTreeMap<&str, &str>; 2]> {
+    let mut object = json_fields(std::str::from_utf8(json).ok()?)?;
+    object.remove("status");
+
+    let mut metadata = json_fields(object.remove("metadata")?)?;
+    metadata.retain(|name, _| matches!(*name, "labels" | "annotations"));
+    Some([object, metadata])
+}
+
+fn json_fields(json: &str) -> Option<BTreeMap<&str, &str>> {
+    let fields: BTreeMap<&str, &RawValue> = serde_json::from_str(json).ok()?;
+    Some(fields.into_iter().map(|(name, value)| (name, value.get())).collect())
 }
 
 fn content_fields(body: Message<'_>, status: Option<u32>) -> impl Iterator<Item = &[u8]> {
@@ -60,6 +79,18 @@ mod tests {
         assert!(have_same_content(&stored("volume-delete"), &stored("volume-released")));
         assert!(!have_same_content(&stored("volume-delete"), &stored("volume-retain")));
         assert!(!have_same_content(&stored("deployment"), &stored("deployment-edited")));
+    }
+
+    #[test]
+    fn a_custom_resource_changes_with_anything_but_its_status_and_bookkeeping() {
+        let old = r#"{"metadata":{"generation":1,"labels":{"a":"1"}},"spec":{"b":2},"status":{"c":3}}"#;
+        let is_same_after = |from, to| have_same_content(old.as_bytes(), old.replace(from, to).as_bytes());
+
+        assert!(is_same_after(r#""c":3"#, r#""c":4"#));
+        assert!(is_same_after(r#""generation":1"#, r#""generation":2"#));
+        assert!(!is_same_after(r#""a":"1""#, r#""a":"2""#));
+        assert!(!is_same_after(r#""b":2"#, r#""b":3"#));
+        assert!(!have_same_content(b"", b""), "an unreadable object may have been edited");
     }
 
     #[test]
