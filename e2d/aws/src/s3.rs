@@ -16,6 +16,7 @@ mod diagnose;
 mod download;
 mod error;
 mod lifecycle;
+mod pacing;
 mod request;
 mod sse;
 mod upload;
@@ -33,6 +34,7 @@ use e2d_backup::store::{
     BoxFuture, Condition, Disposition, Download, Entry, Key, LIST_LIMIT, Object, Page, Prefix, RuleMode, RuleReport,
     Span, Stamp, Store, StoreError, Version,
 };
+use e2d_backup::transfer::Link;
 use error::{DELETE, GET, LIST, PUT, REPLACE, is_missing, read_error, write_error};
 use std::fmt;
 use std::sync::{Arc, Mutex};
@@ -48,6 +50,7 @@ pub struct S3Store {
     sse: Option<Sse>,
     concurrent_parts: usize,
     conditions: conditions::Support,
+    link: Link,
 }
 
 impl fmt::Debug for S3Store {
@@ -77,6 +80,7 @@ impl S3Store {
             sse: None,
             concurrent_parts: upload::USUAL_PARTS,
             conditions: conditions::Support::default(),
+            link: Link::default(),
         }
     }
 
@@ -97,6 +101,13 @@ impl S3Store {
     pub fn with_profile(mut self, profile: Option<String>) -> Self {
         self.connection.profile = profile;
         self
+    }
+
+    /// Shares the network with the other stores on this link.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_link(self, link: Link) -> Self {
+        Self { link, ..self }
     }
 
     /// Returns an object's `s3://` URL, for messages.
@@ -192,7 +203,8 @@ impl Store for S3Store {
 
     fn get<'a>(&'a self, key: &'a Key, limit_bytes: usize) -> BoxFuture<'a, Result<Option<Object>, StoreError>> {
         let is_transient = |error: &StoreError| error.disposition() == Disposition::Retry;
-        Box::pin(self.connection.retry(is_transient, move || self.get_once(key.as_str(), limit_bytes)))
+        let get = self.connection.retry(is_transient, move || self.get_once(key.as_str(), limit_bytes));
+        Box::pin(self.link.prioritize(get))
     }
 
     fn put<'a>(
@@ -201,7 +213,7 @@ impl Store for S3Store {
         bytes: &'a [u8],
         condition: Condition,
     ) -> BoxFuture<'a, Result<Version, StoreError>> {
-        Box::pin(async move {
+        Box::pin(self.link.prioritize(async move {
             let dialect = self.verify_conditional_writes().await?;
 
             let must_exist = dialect.recreates_missing && condition != Condition::Absent;
@@ -210,7 +222,7 @@ impl Store for S3Store {
             }
 
             self.put_once(key.as_str(), bytes, &dialect.translate(condition)).await
-        })
+        }))
     }
 
     /// Returns one page of up to `limit` objects under `prefix` whose keys sort after `after`. Objects whose names are
@@ -226,7 +238,8 @@ impl Store for S3Store {
         Box::pin(async move {
             let after = after.map(|key| self.full_key(key.as_str()));
             let mut continuation_token: Option<String> = None;
-            let max_keys = i32::try_from(limit.min(LIST_LIMIT)).unwrap_or(i32::MAX);
+            // Asked for one key, MinIO ends the listing at an object whose name is the prefix.
+            let max_keys = i32::try_from(limit.clamp(2, LIST_LIMIT)).unwrap_or(i32::MAX);
 
             loop {
                 let list = |s3: Client| {
@@ -250,9 +263,10 @@ impl Store for S3Store {
                     let stamp = Stamp::of(format!("{size_bytes} {:?}", object.e_tag).as_bytes());
                     Some(Entry { key: Key::new(key).ok()?, size_bytes, stamp })
                 };
-                let entries: Vec<Entry> = response.contents().iter().filter_map(to_entry).collect();
-                let more = response.is_truncated.unwrap_or_default();
+                let mut entries: Vec<Entry> = response.contents().iter().filter_map(to_entry).collect();
+                let more = response.is_truncated.unwrap_or_default() || entries.len() > limit;
                 if !more || !entries.is_empty() {
+                    entries.truncate(limit);
                     return Ok(Page { entries, more });
                 }
 

@@ -7,16 +7,17 @@
 
 use super::conditions::unique_suffix;
 use super::error::{GET, PUT, read_error, write_error};
+use super::pacing::Pacing;
 use super::{S3Store, Sse};
 use crate::connect::{request_timeouts, response_timeout};
 use crate::retry::{is_transient, retry_transient};
 use aws_sdk_s3::Client;
-use aws_sdk_s3::config::{Config, RequestChecksumCalculation};
+use aws_sdk_s3::config::{Config, RequestChecksumCalculation, StalledStreamProtectionConfig};
 use aws_sdk_s3::primitives::ByteStream;
 use aws_sdk_s3::types::{ChecksumAlgorithm, CompletedMultipartUpload, CompletedPart};
 use bytes::Bytes;
 use e2d_backup::store::{Condition, Disposition, Key, Store as _, StoreError, with_retries};
-use e2d_backup::transfer::{self, Parts};
+use e2d_backup::transfer::{self, Link, Parts};
 use e2d_support::code::Code;
 use std::time::Duration;
 use tokio::io::AsyncRead;
@@ -102,6 +103,7 @@ struct Target {
     /// The value stored under [`UPLOAD_TOKEN_KEY`].
     token: String,
     object: String,
+    link: Link,
 }
 
 impl Target {
@@ -112,12 +114,17 @@ impl Target {
 
     async fn try_part(&self, number: i32, bytes: Bytes) -> Result<CompletedPart, StoreError> {
         let timeout = response_timeout((USUAL_PARTS * bytes.len().max(PART_BYTES)) as u64);
-        let overrides = Config::builder().timeout_config(request_timeouts(timeout));
+        // On a thin link, a paced body would look stalled. The timeout covers a real stall.
+        let overrides = Config::builder()
+            .timeout_config(request_timeouts(timeout))
+            .stalled_stream_protection(StalledStreamProtectionConfig::disabled());
+
         let part = self.client.upload_part().bucket(&self.bucket).key(&self.key).upload_id(&self.id);
         let algorithm = checksum(&self.client);
         let part = part.part_number(number).set_checksum_algorithm(algorithm.clone()).body(ByteStream::from(bytes));
-        let sent = part.customize().config_override(overrides).send().await;
+        let sent = part.customize().config_override(overrides).interceptor(Pacing(self.link.clone())).send().await;
         let sent = sent.map_err(|error| read_error(PUT, self.object.clone(), error))?;
+
         let part = CompletedPart::builder().part_number(number).set_e_tag(sent.e_tag);
         Ok(part.set_checksum_crc32(algorithm.and(sent.checksum_crc32)).build())
     }
@@ -167,7 +174,8 @@ impl Upload {
         let token = unique_suffix();
         let id = create(store, key.as_str(), &token).await?;
         let (client, bucket, key) = (store.client().await, store.bucket.name.clone(), store.full_key(key.as_str()));
-        Ok(Self { target: Target { client, bucket, key, id, token, object }, is_finished: false })
+        let target = Target { client, bucket, key, id, token, object, link: store.link.clone() };
+        Ok(Self { target, is_finished: false })
     }
 
     /// Completes the upload unless the object already exists. After an ambiguous response or a conflict, the object's

@@ -1,6 +1,7 @@
 //! Downloads consecutive ranges of an object concurrently, and reads them in order.
 
 use super::concurrency::{Concurrency, Reservation};
+use super::link::Link;
 use crate::store::{BoxFuture, Disposition, StoreError};
 use bytes::{BufMut as _, Bytes, BytesMut};
 use std::collections::VecDeque;
@@ -40,9 +41,11 @@ pub trait Ranges: Send + Sync + 'static {
 }
 
 /// Returns the bytes of `span`. `first` is the response that showed the object's size, and starts at `span.start`.
-pub fn download(ranges: impl Ranges, span: Range<u64>, first: Body) -> Body {
+pub fn download(ranges: impl Ranges, span: Range<u64>, first: Body, link: &Link) -> Body {
+    let concurrency = Concurrency::new(MIN_CONNECTIONS);
+
     Box::new(Reader {
-        transfer: Arc::new(Transfer { ranges: Box::new(ranges), concurrency: Concurrency::new(MIN_CONNECTIONS) }),
+        transfer: Arc::new(Transfer { ranges: Box::new(ranges), concurrency, link: link.clone() }),
         first: Some(first),
         unrequested: span,
         requested: VecDeque::new(),
@@ -110,6 +113,7 @@ impl AsyncRead for Reader {
 struct Transfer {
     ranges: Box<dyn Ranges>,
     concurrency: Concurrency,
+    link: Link,
 }
 
 /// A range that is being downloaded.
@@ -177,6 +181,8 @@ impl Transfer {
         };
 
         while !piece.missing.is_empty() {
+            self.link.yield_to_small_requests().await;
+
             let room = usize::try_from(piece.missing.end - piece.missing.start).unwrap_or(RANGE_LENGTH);
             let length = body.read_buf(&mut (&mut piece.buffer).limit(room)).await.map_err(Interruption::Transient)?;
             if length == 0 {

@@ -29,6 +29,12 @@ impl<'a> Parts<'a> {
         Self { source, part_bytes: part_bytes.max(MIN_PART_BYTES), object }
     }
 
+    /// Sets the size for a store that does not limit the number of parts.
+    #[must_use]
+    pub fn with_part_bytes(self, part_bytes: usize) -> Self {
+        Self { part_bytes, ..self }
+    }
+
     #[must_use]
     pub fn part_bytes(&self) -> usize {
         self.part_bytes

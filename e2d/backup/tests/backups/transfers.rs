@@ -104,7 +104,8 @@ impl Server {
     /// Returns the bytes that arrived, and how the download ended.
     async fn download(&self, start: u64) -> (Vec<u8>, io::Result<usize>) {
         let first = self.respond(&(start..start + RANGE_BYTES), None);
-        let mut body = transfer::download(self.clone(), start..self.object.len() as u64, first);
+        let mut body =
+            transfer::download(self.clone(), start..self.object.len() as u64, first, &transfer::Link::default());
 
         let mut bytes = Vec::new();
         let end = body.read_to_end(&mut bytes).await;
