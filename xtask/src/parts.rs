@@ -20,6 +20,7 @@ mod prebuilt;
 mod prometheus;
 mod python;
 mod released;
+mod stores;
 mod tools;
 mod vm;
 
@@ -100,6 +101,14 @@ pub(crate) enum Part {
     Prometheus,
     Chromium,
     Versitygw,
+    Minio,
+    #[value(name = "weed", alias = "seaweedfs")]
+    SeaweedFs,
+    #[value(name = "radosgw", alias = "ceph")]
+    Ceph,
+    Garage,
+    Azurite,
+    FakeGcsServer,
     Moto,
     IamSimulate,
     CargoNextest,
@@ -253,6 +262,12 @@ pub(crate) fn install(workspace: &Workspace, part: Part) -> Result<Installed> {
         Part::Versitygw => {
             built("versitygw", "github.com/versity/versitygw/cmd/versitygw", "called by tests, as an S3 server")
         }
+        Part::Minio => stores::install(workspace, &stores::MINIO),
+        Part::SeaweedFs => stores::install(workspace, &stores::SEAWEEDFS),
+        Part::Ceph => stores::install_ceph(workspace),
+        Part::Garage => stores::install(workspace, &stores::GARAGE),
+        Part::Azurite => npm::install(workspace, "azurite", "azurite", "called by tests, as Azure Blob Storage"),
+        Part::FakeGcsServer => built("fake-gcs-server", "github.com/fsouza/fake-gcs-server", "called by tests, as GCS"),
         Part::Moto => python::install(workspace, "moto", "moto_server", "called by tests, as AWS"),
         Part::IamSimulate => {
             npm::install(workspace, "iam-simulate", "@cloud-copilot/iam-simulate", "called by tests, on IAM policies")

@@ -37,6 +37,7 @@ mod proxy;
 mod runbook;
 mod s3;
 mod scratch;
+mod store_server;
 mod wait;
 mod writer;
 
@@ -54,5 +55,6 @@ pub use proxy::{Proxy, ProxyAction, ProxyBarrier};
 pub use runbook::blocks;
 pub use s3::S3Server;
 pub use scratch::Scratch;
+pub use store_server::{ServerKind, StoreServer};
 pub use wait::{wait_for, wait_for_async, wait_for_text, wait_until};
 pub use writer::{Ack, Pace, PendingWrite, WriteHistory, Writer, check_no_loss, longest_gap, lost_writes, write_key};

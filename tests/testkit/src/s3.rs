@@ -104,16 +104,7 @@ impl S3Server {
         machine: Option<&Namespace>,
     ) -> Result<Self> {
         let mut process = scratch.spawn(name, command)?;
-        wait_for(TIMEOUT, &format!("{name} to answer"), || -> Result<()> {
-            if let Some(status) = process.exit_status()? {
-                anyhow::bail!("the server exited with {status}: {}", process.last_line());
-            }
-            let response = match machine {
-                Some(machine) => machine.inside(|| send_unsigned(address, "GET /"))?,
-                None => send_unsigned(address, "GET /"),
-            };
-            response.map(drop)
-        })?;
+        wait_for_response(&mut process, address, machine)?;
         Ok(Self { process, address })
     }
 
@@ -140,11 +131,24 @@ impl S3Server {
     }
 }
 
+pub(crate) fn wait_for_response(server: &mut Process, address: SocketAddr, machine: Option<&Namespace>) -> Result<()> {
+    wait_for(TIMEOUT, &format!("{} to answer", server.name()), || -> Result<()> {
+        if let Some(status) = server.exit_status()? {
+            anyhow::bail!("the server exited with {status}: {}", server.last_line());
+        }
+        let response = match machine {
+            Some(machine) => machine.inside(|| send_unsigned(address, "GET /"))?,
+            None => send_unsigned(address, "GET /"),
+        };
+        response.map(drop)
+    })
+}
+
 /// An address to listen on.
 ///
 /// On loopback each server gets its own IP address. On a shared one, another test could take the port before the server
 /// binds it, or answer in place of a server that was killed.
-fn address(machine: Option<&Namespace>) -> Result<SocketAddr> {
+pub(crate) fn address(machine: Option<&Namespace>) -> Result<SocketAddr> {
     static SERIAL: AtomicU8 = AtomicU8::new(0);
     if let Some(machine) = machine {
         return Ok((machine.address(), PORT).into());
@@ -161,7 +165,7 @@ fn send_unsigned(address: SocketAddr, request: &str) -> Result<String> {
 }
 
 /// Sends an HTTP request that starts with `head`, and returns the whole response.
-fn send_raw(address: SocketAddr, head: &str, body: &str) -> Result<String> {
+pub(crate) fn send_raw(address: SocketAddr, head: &str, body: &str) -> Result<String> {
     let mut stream = TcpStream::connect_timeout(&address, Duration::from_secs(1))?;
     // moto imports a service's code on the first request for it.
     stream.set_read_timeout(Some(TIMEOUT))?;

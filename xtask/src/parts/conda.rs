@@ -1,4 +1,4 @@
-//! Prebuilt binaries from conda-forge. They are optional: every caller falls back to a source build.
+//! Prebuilt binaries from conda-forge. They are optional: every caller has a fallback.
 
 use super::golang::build_if_stale;
 use super::lock::Lock;
@@ -26,7 +26,7 @@ pub(super) fn install(directory: &Utf8Path, packages: &[String], binaries: &[&st
     };
     let result = Lock::acquire(directory).and_then(|_lock| build_if_stale(directory, &packages.join(" "), create));
     if let Err(error) = &result {
-        out::note(&format!("warning: {error:#}; building from source instead"));
+        out::note(&format!("warning: {error:#}; continuing without conda-forge"));
     }
     result.is_ok()
 }

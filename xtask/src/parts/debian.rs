@@ -49,6 +49,16 @@ pub(super) fn unpack(packages: &[&str], dir: &Utf8Path) -> Result<()> {
     Ok(())
 }
 
+/// Returns the packages, and those of their dependencies that are not installed.
+pub(super) fn with_missing_dependencies(packages: &[&str]) -> Result<Vec<String>> {
+    let mut simulate = Command::new("apt-get");
+    simulate.args(["install", "--simulate", "--reinstall", "--no-install-recommends"]).args(packages);
+
+    let plan = read(&mut simulate).or_else(|_| update().and_then(|()| read(&mut simulate)))?;
+    let names = plan.lines().filter_map(|line| line.strip_prefix("Inst ")?.split(' ').next());
+    Ok(names.map(str::to_owned).collect())
+}
+
 fn update() -> Result<()> {
     run(apt_get_as_root()?.arg("update"))
 }

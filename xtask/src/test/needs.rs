@@ -38,7 +38,7 @@ const WORKLOADS: Tests = ("e2d-tests-kube::", "workloads::");
 
 const NEEDS: &[(Need, &[Tests])] = &[
     (Need::Namespaces, &[("::netns", ""), ("", "netns::"), AGENT]),
-    (Need::Part(Part::Openssl), &[("e2d-pki::", ""), ("::netns", "")]),
+    (Need::Part(Part::Openssl), &[("e2d-pki::", ""), ("::netns", ""), ("e2d-tests-cli::", "clouds::")]),
     (Need::Part(Part::Dig), &[NODES, WORKLOADS, ("e2d-tests-dns::netns", "")]),
     (Need::Part(Part::Zstd), &[("e2d-tests-cli::", "compatibility::")]),
     (Need::ReleasePackages, &[("e2d-tests-cli::", "compatibility::slow::")]),
@@ -110,6 +110,12 @@ const NEEDS: &[(Need, &[Tests])] = &[
             ("e2d-tests-cloud::", ""),
         ],
     ),
+    (Need::Part(Part::Minio), &[("::", "minio")]),
+    (Need::Part(Part::SeaweedFs), &[("::", "seaweedfs")]),
+    (Need::Part(Part::Ceph), &[("::", "ceph")]),
+    (Need::Part(Part::Garage), &[("::", "garage")]),
+    (Need::Part(Part::Azurite), &[("::", "azurite")]),
+    (Need::Part(Part::FakeGcsServer), &[("::", "fake_gcs")]),
     (
         Need::Part(Part::Moto),
         &[

@@ -23,6 +23,8 @@ mod recorder;
 #[cfg(test)]
 mod requests;
 #[cfg(test)]
+mod servers;
+#[cfg(test)]
 mod settings;
 
 use anyhow::Result;

@@ -4,12 +4,10 @@ use super::{Handles, Violation, create, ensure, expect_ok, key, list_all};
 use crate::store::{Condition, Entry, Prefix, Store};
 use std::sync::Arc;
 
-/// Keys whose byte order differs from a directory walk's: `-` and `.` sort before `/`, and `0` after it.
-const NAMES: [&str; 13] =
-    ["a", "a-b/x", "a.b", "b/1", "b/10", "b/2", "b/c-d", "b/c/1", "b/c/2", "b/c0", "b0", "c/d/e/f/g", "z"];
+const NAMES: [&str; 12] = ["a", "a-b/x", "a.b", "b/1", "b/10", "b/2", "b/c/1", "b/c/2", "b/c0", "b0", "c/d/e/f/g", "z"];
 
-async fn fill(stores: &Handles) -> Result<(), Violation> {
-    for name in NAMES.iter().rev() {
+async fn fill(stores: &Handles, names: &[&str]) -> Result<(), Violation> {
+    for name in names.iter().rev() {
         create(&stores[0], &key(name)?, name.as_bytes()).await?;
     }
     Ok(())
@@ -31,11 +29,21 @@ async fn list_paginated(store: &Arc<dyn Store>, prefix: &str, size: usize) -> Re
 }
 
 pub(super) async fn paginated_listing_is_sorted_and_complete(stores: Handles) -> Result<(), Violation> {
-    fill(&stores).await?;
-    let mut expected = NAMES;
+    check_order(&stores, &NAMES).await
+}
+
+/// Byte order differs from a directory walk's: `-` and `.` sort before `/`, and `0` after it. e2d writes no such keys.
+pub(super) async fn a_directory_sorts_by_its_slash(stores: Handles) -> Result<(), Violation> {
+    check_order(&stores, &["b/c-d", "b/c.d/1", "b/c/1", "b/c/2", "b/c0"]).await
+}
+
+async fn check_order(stores: &Handles, names: &[&str]) -> Result<(), Violation> {
+    fill(stores, names).await?;
+    let mut expected = names.to_vec();
     expected.sort_unstable();
-    for store in &stores {
-        for size in [1, 2, 3, NAMES.len(), 1000] {
+
+    for store in stores {
+        for size in [1, 2, 3, names.len(), 1000] {
             let listed = list_paginated(store, "", size).await?;
             let names: Vec<&str> = listed.iter().map(|entry| entry.key.as_str()).collect();
             ensure(names == expected, || format!("by pages of {size}: {names:?}"))?;
@@ -47,7 +55,7 @@ pub(super) async fn paginated_listing_is_sorted_and_complete(stores: Handles) ->
 }
 
 pub(super) async fn prefixes_match_strings_not_directories(stores: Handles) -> Result<(), Violation> {
-    fill(&stores).await?;
+    fill(&stores, &NAMES).await?;
     for prefix in ["", "a", "a-", "b", "b/", "b/1", "b/c", "b/c/", "c/d/e", "c/d/e/f/g", "d", "b/d", "b/c/1/", "zz"] {
         let mut expected: Vec<&str> = NAMES.into_iter().filter(|name| name.starts_with(prefix)).collect();
         expected.sort_unstable();

@@ -99,24 +99,17 @@ pub(super) async fn delete_is_permanent_and_idempotent(stores: Handles) -> Resul
 /// Each object holds its own key, and is written through one handle of the store and read through another.
 pub(super) async fn keys_with_special_characters_stay_distinct(stores: Handles) -> Result<(), Violation> {
     let long = "n".repeat(200);
-    let odd = [
-        "a b",
-        "a+b",
-        "a%20b",
-        "a%2fb",
-        "a&b=c?d#e",
-        "ä/ö/ü",
-        "A",
-        "a",
-        "~x",
-        "-rf",
-        "*",
-        "x\\y",
-        "q\"'",
-        &long,
-        "1/2/3/4/5",
-    ];
+    let odd =
+        ["a b", "a+b", "a%20b", "a%2fb", "a&b=c?d#e", "ä/ö/ü", "A", "a", "~x", "-rf", "*", "q\"'", &long, "1/2/3/4/5"];
+    check_distinct(&stores, &odd).await
+}
 
+/// e2d writes no such key.
+pub(super) async fn a_backslash_is_not_a_slash(stores: Handles) -> Result<(), Violation> {
+    check_distinct(&stores, &["x\\y", "x/y"]).await
+}
+
+async fn check_distinct(stores: &Handles, odd: &[&str]) -> Result<(), Violation> {
     for name in odd {
         create(&stores[0], &key(name)?, name.as_bytes()).await?;
     }

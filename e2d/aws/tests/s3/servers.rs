@@ -1,0 +1,120 @@
+//! Runs the backup store conformance suite against the S3 servers that users run.
+
+mod slow {
+    use anyhow::{Context as _, Result};
+    use e2d_aws::{AwsOptions, Bucket, S3Store};
+    use e2d_backup::contract::{Handles, PROPERTIES};
+    use e2d_backup::store::{
+        BoxFuture, Condition, Download, Key, Object, Page, Prefix, Span, Store, StoreError, Version,
+    };
+    use e2d_support::error::chain;
+    use e2d_testkit::{LogGate, S3Server, Scratch, ServerKind, StoreServer};
+    use std::collections::BTreeMap;
+    use std::sync::Arc;
+    use tokio::io::AsyncRead;
+
+    type Reply<'a, T> = BoxFuture<'a, Result<T, StoreError>>;
+
+    fn store(server: &StoreServer, prefix: &str) -> Result<Arc<dyn Store>> {
+        let variables: BTreeMap<_, _> = server.environment().into_iter().collect();
+        let options = AwsOptions {
+            endpoint: Some(variables["AWS_ENDPOINT_URL"].clone()),
+            key: Some((variables["AWS_ACCESS_KEY_ID"].clone(), variables["AWS_SECRET_ACCESS_KEY"].as_str().into())),
+            session: None,
+        };
+        Ok(Arc::new(S3Store::new(Bucket::new(&format!("{}/{prefix}", S3Server::BUCKET))?, options)))
+    }
+
+    /// Takes a write with an unknown result for a lost race. The properties then fail if such a write was applied.
+    #[derive(Debug)]
+    struct AmbiguousIsLost(Arc<dyn Store>);
+
+    impl Store for AmbiguousIsLost {
+        fn describe(&self) -> String {
+            self.0.describe()
+        }
+
+        fn get<'a>(&'a self, key: &'a Key, limit_bytes: usize) -> Reply<'a, Option<Object>> {
+            self.0.get(key, limit_bytes)
+        }
+
+        fn put<'a>(&'a self, key: &'a Key, bytes: &'a [u8], condition: Condition) -> Reply<'a, Version> {
+            Box::pin(async move {
+                match self.0.put(key, bytes, condition).await {
+                    Err(StoreError::Ambiguous { object, .. }) => Err(StoreError::Conflict { object }),
+                    other => other,
+                }
+            })
+        }
+
+        fn list<'a>(&'a self, prefix: &'a Prefix, after: Option<&'a Key>, limit: usize) -> Reply<'a, Page> {
+            self.0.list(prefix, after, limit)
+        }
+
+        fn put_stream<'a>(&'a self, key: &'a Key, source: &'a mut (dyn AsyncRead + Send + Unpin)) -> Reply<'a, u64> {
+            self.0.put_stream(key, source)
+        }
+
+        fn get_stream<'a>(&'a self, key: &'a Key, span: Span) -> Reply<'a, Option<Download>> {
+            self.0.get_stream(key, span)
+        }
+
+        fn delete<'a>(&'a self, key: &'a Key) -> Reply<'a, ()> {
+            self.0.delete(key)
+        }
+    }
+
+    async fn check_conformance(kind: ServerKind, skipped: &[&str]) -> Result<()> {
+        let scratch = Scratch::new("s3_server")?;
+        let server = StoreServer::start(kind, &scratch, None)?;
+
+        let mut violations = Vec::new();
+        for property in PROPERTIES.iter().filter(|property| !skipped.contains(&property.name)) {
+            let mut handles: Handles = vec![store(&server, property.name)?, store(&server, property.name)?];
+            // Ceph answers some of the losers of a race with HTTP 500.
+            if kind == ServerKind::Ceph {
+                handles = handles.into_iter().map(|store| Arc::new(AmbiguousIsLost(store)) as _).collect();
+            }
+
+            violations.extend((property.check)(handles).await.context(property.name).err());
+        }
+        let violations: Vec<String> = violations.iter().map(|violation| format!("{violation:#}")).collect();
+        assert_eq!(violations, [""; 0]);
+
+        drop(server);
+        scratch.passed(&LogGate::new())
+    }
+
+    /// A delete can race with its check that the object exists. e2d never deletes an object that it replaces.
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn minio_passes_the_conformance_suite() -> Result<()> {
+        check_conformance(ServerKind::Minio, &["a_deleted_object_is_not_replaced"]).await
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn seaweedfs_passes_the_conformance_suite() -> Result<()> {
+        check_conformance(ServerKind::SeaweedFs, &["a_backslash_is_not_a_slash", "a_directory_sorts_by_its_slash"])
+            .await
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn ceph_passes_the_conformance_suite() -> Result<()> {
+        check_conformance(ServerKind::Ceph, &[]).await
+    }
+
+    #[tokio::test]
+    async fn garage_is_refused_before_anything_is_written() -> Result<()> {
+        let scratch = Scratch::new("garage")?;
+        let server = StoreServer::start(ServerKind::Garage, &scratch, None)?;
+        let (store, key) = (store(&server, "prod")?, Key::new("lineage")?);
+
+        let error = store.put(&key, b"first", Condition::Absent).await.unwrap_err();
+
+        assert!(matches!(error, StoreError::Malformed { .. }), "{error:?}");
+        assert!(chain(&error).contains("does not support conditional writes"), "{}", chain(&error));
+        assert_eq!(store.get(&key, 100).await?, None);
+
+        drop(server);
+        scratch.passed(&LogGate::new())
+    }
+}
