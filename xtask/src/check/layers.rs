@@ -28,6 +28,7 @@ fn layer(dir: &str) -> Option<Layer> {
         | "e2d/history"
         | "e2d/aws"
         | "e2d/aws-http"
+        | "e2d/cloud"
         | "e2d/ec2"
         | "e2d/terminal"
         | "pki"
@@ -57,6 +58,7 @@ fn check_dependency(from: &str, to: &str, dev: bool) -> Result<(), String> {
                 ("e2d/aws", "e2d/backup" | "e2d/aws-http")
                     | ("control-plane/aws", "pki" | "e2d/aws-http")
                     | ("e2d/aws-http", "pki")
+                    | ("e2d/cloud", "e2d/backup")
                     | ("e2d/history", "e2d/backup" | "e2d/etcd" | "e2d/terminal")
                     | ("e2d/ec2", "e2d/aws-http")
                     | ("control-plane/services", "e2d/gossip")
