@@ -12,7 +12,7 @@ pub(crate) use epoch::{Opened, infer_lineage, open};
 pub(crate) use error::AgentStoreError;
 pub(crate) use fence::{Standing, fence};
 
-use crate::config::Site;
+use crate::config::SiteConfig;
 use camino::Utf8Path;
 use e2d_backup::lineage;
 use e2d_backup::store::{InvalidKeyError, Key, Object, Prefix, Store, StoreError};
@@ -37,7 +37,7 @@ pub(crate) fn is_data_dir(directory: &Utf8Path) -> bool {
 }
 
 /// Returns whether the configured store can be read, and is an agent's.
-pub(crate) async fn is_store_of(site: &Site) -> bool {
+pub(crate) async fn is_store_of(site: &SiteConfig) -> bool {
     let Ok(Some(store)) = crate::store::open(site) else { return false };
     let Ok(Ok(Some(object))) = tokio::time::timeout(PROBE_TIMEOUT, lineage::read(&*store)).await else { return false };
     Lineage::decode(&object.bytes).is_ok_and(|(stored, _)| stored.is_agent())

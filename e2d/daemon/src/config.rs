@@ -20,6 +20,7 @@ pub mod keys;
 mod network;
 mod raw;
 pub mod reference;
+mod released;
 mod resolve;
 mod route;
 mod secondary;
@@ -28,12 +29,14 @@ mod suspicious;
 pub mod value;
 
 pub(crate) use agent::AgentConfig;
+pub(crate) use error::hide_credentials;
 pub use error::{ConfigError, InvalidConfigError, Origin, ValueError, Warning};
 pub use file::{ConfigFile, MAX_SIZE_BYTES};
 pub use network::{GossipKeys, KeyPair, Keys, MetricsTransport, Network, Security};
 pub use raw::RawConfig;
-pub use resolve::{DraftConfig, client_access, parse, site};
-pub(crate) use resolve::{parse_agent, replica};
+pub use released::{ClientAccess, Config, Site, Snapshots, client_access, site};
+pub use resolve::{DraftConfig, parse};
+pub(crate) use resolve::{parse_agent, parse_client, parse_site, replica};
 pub use route::{RouteError, default_route_address};
 pub(crate) use secondary::{Replica, RestoreFrom, RestorePoint, StoreAccess};
 
@@ -46,71 +49,76 @@ use e2d_core::base::id::LineageId;
 use e2d_core::protocol::retention::Rules;
 use e2d_etcd::launch::{Compaction, Extra};
 use std::net::IpAddr;
+use std::num::NonZeroU64;
 use std::time::Duration;
-use store::StoreUrl;
+use store::Location;
 use value::{Label, LogFormat, LogLevel, Size};
 
 #[doc(hidden)]
 pub use crate::compat::config::*;
 
+/// The admin socket, in the data directory.
+const SOCKET: &str = "e2d/e2d.sock";
+
 /// The validated configuration of `e2d run`.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Config {
+pub(crate) struct RunConfig {
     /// The local paths, the backup store and their credentials.
-    pub site: Site,
+    pub(crate) site: SiteConfig,
     /// The human-readable node name; `None` means the hostname.
-    pub label: Option<Label>,
+    pub(crate) label: Option<Label>,
     /// The cluster size, and how to find the other nodes.
-    pub cluster: Cluster,
+    pub(crate) cluster: Cluster,
     /// Listen addresses, TLS files and gossip keys.
-    pub network: Network,
+    pub(crate) network: Network,
     /// Failure detection and recovery settings.
-    pub health: Health,
+    pub(crate) health: Health,
     /// Settings for the etcd process.
-    pub etcd: Etcd,
+    pub(crate) etcd: Etcd,
     /// The backup schedule.
-    pub snapshots: Snapshots,
-    pub log: Log,
+    pub(crate) snapshots: Schedule,
+    pub(crate) log: Log,
 }
 
 /// The settings that the daemon shares with client commands: the data directory, the backup store, the etcd binaries
 /// and their credentials.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Site {
+pub(crate) struct SiteConfig {
     /// The directory that contains etcd's `member/` and e2d's `e2d/`. It may be a relative path.
-    pub data_dir: Utf8PathBuf,
+    pub(crate) data_dir: Utf8PathBuf,
     /// The block device that must hold `data_dir`, or a marker file that exists only while that disk is mounted.
-    pub data_disk: Option<Utf8PathBuf>,
+    pub(crate) data_disk: Option<Utf8PathBuf>,
     /// The backup store.
-    pub store: StoreUrl,
+    pub(crate) store: Location,
     /// The AWS credentials for the backup store.
-    pub aws: AwsOptions,
+    pub(crate) aws: AwsOptions,
     /// The server-side encryption to request from S3; `None` uses the bucket's default.
-    pub sse: Option<Sse>,
+    pub(crate) sse: Option<Sse>,
+    /// The bytes per second that large uploads to remote stores may use together.
+    pub(crate) upload_limit: Option<NonZeroU64>,
     /// The master keys that encrypt and decrypt backups.
-    pub archive_keys: BackupKeys,
+    pub(crate) archive_keys: BackupKeys,
     /// The CA private key, from which Go e2d derived its backup encryption key.
-    pub ca_key: Option<Utf8PathBuf>,
+    pub(crate) ca_key: Option<Utf8PathBuf>,
     /// The backup retention policy.
-    pub keep: Rules,
+    pub(crate) keep: Rules,
     /// The directory of the etcd and etcdutl binaries; `None` means `PATH`.
-    pub etcd_bin_dir: Option<Utf8PathBuf>,
+    pub(crate) etcd_bin_dir: Option<Utf8PathBuf>,
     /// The credentials for etcd.
-    pub etcd_auth: EtcdAuth,
+    pub(crate) etcd_auth: EtcdAuth,
     /// The directory with one subdirectory per etcd release, for `e2d upgrade`.
-    pub etcd_versions_dir: Utf8PathBuf,
+    pub(crate) etcd_versions_dir: Utf8PathBuf,
 }
 
-impl Site {
+impl SiteConfig {
     pub(crate) fn store_access(&self) -> StoreAccess {
-        let Self { store: url, archive_keys: keys, aws, sse, .. } = self.clone();
-        StoreAccess { url, keys, aws, profile: None, sse }
+        let Self { store: url, archive_keys: keys, aws, sse, upload_limit, .. } = self.clone();
+        StoreAccess { url, keys, aws, profile: None, sse, upload_limit, is_primary: true }
     }
 
     /// Returns the path of the daemon's admin socket.
-    #[must_use]
-    pub fn socket(&self) -> Utf8PathBuf {
-        self.data_dir.join("e2d/e2d.sock")
+    pub(crate) fn socket(&self) -> Utf8PathBuf {
+        self.data_dir.join(SOCKET)
     }
 }
 
@@ -181,16 +189,16 @@ pub enum Encryption {
 
 /// The address and TLS files with which a client connects to this node's etcd, according to the configuration.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct ClientAccess {
+pub(crate) struct ClientConfig {
     /// The local paths, the backup store and their credentials.
-    pub site: Site,
+    pub(crate) site: SiteConfig,
     /// The advertised client IP address; `None` if it is not configured, and so is auto-detected or loopback.
-    pub host: Option<IpAddr>,
-    pub client_port: u16,
+    pub(crate) host: Option<IpAddr>,
+    pub(crate) client_port: u16,
     /// The CA certificate file; `None` without TLS.
-    pub authority: Option<Utf8PathBuf>,
+    pub(crate) authority: Option<Utf8PathBuf>,
     /// etcd's server certificate and key, which also allow client authentication.
-    pub server: Option<KeyPair>,
+    pub(crate) server: Option<KeyPair>,
 }
 
 /// The number of voters, how to find the other nodes, and the stores that the cluster is restored from and replicated
@@ -279,17 +287,17 @@ pub struct Etcd {
 
 /// The schedule of snapshots, deltas and restore drills.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Snapshots {
+pub(crate) struct Schedule {
     /// The interval between snapshots, at least 1 s.
-    pub interval: Duration,
+    pub(crate) interval: Duration,
     /// The interval between restore drills, at least 1 s. Zero disables them.
-    pub drill_interval: Duration,
+    pub(crate) drill_interval: Duration,
     /// How long changes are buffered before they are written as a delta, at least 100 ms. Zero disables deltas.
-    pub delta_interval: Duration,
+    pub(crate) delta_interval: Duration,
     /// The size of buffered changes that triggers a delta before `delta_interval` ends, 4 KiB to 64 MiB.
-    pub delta_bytes: usize,
-    /// Whether the bucket's lifecycle rules are managed or only checked.
-    pub lifecycle: RuleMode,
+    pub(crate) delta_bytes: usize,
+    /// Whether the bucket's lifecycle rules are managed or only checked; `None` if they are not even read.
+    pub(crate) lifecycle: Option<RuleMode>,
 }
 
 /// Logging settings.

@@ -3,7 +3,7 @@
 pub(crate) mod files;
 pub(crate) mod mount;
 
-use crate::config::store::StoreUrl;
+use crate::config::store::Location;
 use camino::Utf8Path;
 use e2d_etcd::datadir::{self, Contents, InspectError};
 
@@ -31,15 +31,15 @@ pub(crate) fn foreign_owner(contents: &Contents) -> Option<String> {
 }
 
 /// Inspects a data directory, ignoring a backup store inside it.
-pub(crate) fn inspect(data_dir: &Utf8Path, store: &StoreUrl) -> Result<Contents, InspectError> {
+pub(crate) fn inspect(data_dir: &Utf8Path, store: &Location) -> Result<Contents, InspectError> {
     let store = store_dir(store).and_then(|dir| camino::absolute_utf8(dir).ok());
     datadir::inspect_with_store(data_dir, None, store.as_deref())
 }
 
 /// Returns the directory of a `file://` backup store.
-pub(crate) fn store_dir(store: &StoreUrl) -> Option<&Utf8Path> {
+pub(crate) fn store_dir(store: &Location) -> Option<&Utf8Path> {
     match store {
-        StoreUrl::None | StoreUrl::Bucket(_) => None,
-        StoreUrl::Folder(dir) => Some(dir),
+        Location::None | Location::S3(_) | Location::Cloud(_) => None,
+        Location::Directory(dir) => Some(dir),
     }
 }

@@ -11,7 +11,7 @@ mod store;
 
 use crate::admin::AdminCallError;
 use crate::agent_store::{self, AGENT_STORE, AGENT_STORE_HINT};
-use crate::config::Config;
+use crate::config::RunConfig;
 use crate::proto::StatusReply;
 use e2d_support::error::chain;
 use serde::Serialize;
@@ -76,7 +76,7 @@ fn grant(action: &str) -> String {
 }
 
 /// Runs the checks that apply to `config`. `status` is the local daemon's reply.
-pub(crate) async fn run(config: &Config, status: &Result<StatusReply, AdminCallError>) -> Vec<Check> {
+pub(crate) async fn run(config: &RunConfig, status: &Result<StatusReply, AdminCallError>) -> Vec<Check> {
     let mut checks = Checks::default();
     host::etcd(&mut checks, config).await;
     let certificates = host::keys(&mut checks, config);

@@ -17,8 +17,7 @@ mod prune;
 pub(crate) mod replica;
 pub(crate) mod snapshot;
 
-use crate::config::store::StoreUrl;
-use crate::config::{Site, Snapshots};
+use crate::config::{Schedule, SiteConfig};
 use crate::degraded::Degraded;
 use camino::Utf8PathBuf;
 use e2d_backup::keys::Keys;
@@ -69,8 +68,8 @@ pub(crate) struct Engine {
     pub(crate) store: Arc<dyn Store>,
     pub(crate) keys: Keys,
     pub(crate) replica: Option<Arc<Replicator>>,
-    pub(crate) site: Site,
-    snapshots: Snapshots,
+    pub(crate) site: SiteConfig,
+    snapshots: Schedule,
     /// Holds the temporary copies of the database.
     pub(crate) state_dir: Utf8PathBuf,
     pub(crate) degraded: Arc<Degraded>,
@@ -87,8 +86,8 @@ impl Engine {
     pub(crate) fn new(
         KeyedStore { store, keys }: KeyedStore,
         replica: Option<Arc<Replicator>>,
-        site: Site,
-        snapshots: Snapshots,
+        site: SiteConfig,
+        snapshots: Schedule,
         state_dir: Utf8PathBuf,
     ) -> Arc<Self> {
         Arc::new(Self {
@@ -119,12 +118,12 @@ impl Engine {
     }
 
     pub(crate) fn is_billed_per_request(&self) -> bool {
-        matches!(self.site.store, StoreUrl::Bucket(_))
+        self.site.store.is_remote()
     }
 }
 
 /// Returns the planner's backup settings, with defaults for all others.
-pub(crate) fn policy(snapshots: &Snapshots) -> Policy {
+pub(crate) fn policy(snapshots: &Schedule) -> Policy {
     Policy {
         archive_interval: snapshots.interval,
         // Only a new snapshot can change what retention keeps.

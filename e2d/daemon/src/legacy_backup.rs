@@ -3,13 +3,15 @@
 //! Shared by the CLI and the daemon. Callers decide whether an import is safe.
 
 use crate::config::EtcdAuth;
-use crate::config::store::{self, StoreUrl};
+use crate::config::store::Location;
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_aws::{AwsOptions, S3Store};
 use e2d_backup::keys::Keys;
 use e2d_backup::legacy::{self, BackupImportError, FindError, LegacyKey, LegacyStore};
 use e2d_backup::snapshot::{StoredSnapshot, WriteError};
 use e2d_backup::store::{Disposition, Key, Store};
+use e2d_backup::transfer::Link;
+use e2d_cloud::{CloudStore, Variables};
 use e2d_core::base::id::{LineageId, Nonce};
 use e2d_pki::gossip::{SecretError, load_ca_key_der};
 use jiff::Timestamp;
@@ -58,23 +60,27 @@ pub(crate) struct ImportSource {
 }
 
 /// Opens a directory or bucket of Go e2d backups.
-pub(crate) fn open_store(url: &StoreUrl, login: &AwsOptions) -> Result<LegacyStore, ImportError> {
+pub(crate) fn open_store(url: &Location, login: &AwsOptions) -> Result<LegacyStore, ImportError> {
     match url {
-        StoreUrl::None => Err(ImportError::NoStore),
-        StoreUrl::Folder(path) => {
+        Location::None => Err(ImportError::NoStore),
+        Location::Directory(path) => {
             let dir = camino::absolute_utf8(path);
             let dir = dir.map_err(|source| ImportError::File { path: path.clone(), source })?;
             Ok(LegacyStore::directory(&dir))
         }
-        StoreUrl::Bucket(bucket) => {
+        Location::S3(bucket) => {
             let store = Arc::new(S3Store::new(bucket.clone(), login.clone()));
             Ok(LegacyStore::bucket(store, bucket.prefix()))
+        }
+        Location::Cloud(url) => {
+            let store = Arc::new(CloudStore::new(url.clone(), Variables::from_environment(), Link::default()));
+            Ok(LegacyStore::bucket(store, url.prefix()))
         }
     }
 }
 
 /// Opens the newest Go e2d backup in a directory or bucket.
-pub(crate) async fn open_newest(url: &StoreUrl, login: &AwsOptions) -> Result<ImportSource, ImportError> {
+pub(crate) async fn open_newest(url: &Location, login: &AwsOptions) -> Result<ImportSource, ImportError> {
     let backups = open_store(url, login)?;
     let key = backups.newest().await?;
     Ok(ImportSource { name: backups.describe(&key), body: backups.open(&key).await?.body })
@@ -83,17 +89,21 @@ pub(crate) async fn open_newest(url: &StoreUrl, login: &AwsOptions) -> Result<Im
 /// Opens the source that the operator named: a file, an S3 object, or the newest backup in a directory or bucket.
 pub(crate) async fn open_source(text: &str, login: &AwsOptions) -> Result<ImportSource, ImportError> {
     let url = if text.contains("://") { text.to_owned() } else { format!("file://{text}") };
-    let named = store::parse(&url);
-    let named = named.map_err(|fault| ImportError::InvalidSource { text: text.to_owned(), reason: fault.reason })?;
-    if let StoreUrl::Folder(path) = &named
+    let named = Location::parse(&url);
+    let named = named.map_err(|fault| ImportError::InvalidSource {
+        text: crate::config::hide_credentials(text),
+        reason: fault.reason,
+    })?;
+    if let Location::Directory(path) = &named
         && !path.is_dir()
     {
         let file = tokio::fs::File::open(path).await;
         let file = file.map_err(|source| ImportError::File { path: path.clone(), source })?;
         return Ok(ImportSource { name: path.to_string(), body: Box::new(file) });
     }
-    if let (StoreUrl::Bucket(_), Some((parent, name))) = (&named, url.rsplit_once('/'))
-        && let (Ok(parent @ StoreUrl::Bucket(_)), Ok(key)) = (store::parse(parent), Key::new(name))
+    if named.is_remote()
+        && let Some((parent, name)) = url.rsplit_once('/')
+        && let (Ok(parent), Ok(key)) = (Location::parse(parent), Key::new(name))
     {
         let backups = open_store(&parent, login)?;
         match backups.open(&key).await {

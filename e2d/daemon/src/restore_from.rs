@@ -6,7 +6,7 @@ pub(crate) mod origin;
 
 use crate::agent_store::scope::{self, ScopeError, Wanted};
 use crate::auth::{self, InspectError};
-use crate::config::{RestoreFrom, RestorePoint, Site};
+use crate::config::{RestoreFrom, RestorePoint, SiteConfig};
 use crate::store::{self, KeysError};
 use camino::Utf8Path;
 use e2d_backup::catalogue::{self, Contents, ListedSnapshot};
@@ -112,7 +112,7 @@ pub(crate) struct Selected {
 /// permission, or if it needs etcd credentials that this node lacks.
 pub(crate) async fn select(
     settings: &RestoreFrom,
-    site: &Site,
+    site: &SiteConfig,
     scratch: &Utf8Path,
 ) -> Result<Selected, RestoreFromError> {
     let source = store::open_secondary(&settings.access)?;

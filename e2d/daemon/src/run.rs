@@ -25,7 +25,7 @@ pub(crate) use context::prepare_state_dir;
 use crate::admin;
 use crate::admin::request::{Operation, RequestError};
 use crate::code::Code;
-use crate::config::{Config, MetricsTransport, Network};
+use crate::config::{Config, MetricsTransport, Network, RunConfig};
 use crate::disk::{files, mount};
 use crate::engine::{Etcd as _, bucket_rules};
 use crate::http;
@@ -48,6 +48,10 @@ const REQUEST_QUEUE: usize = 4;
 
 /// Runs one node until it is stopped or hits a fatal error.
 pub fn run(config: Config) -> Result<(), Failure> {
+    supervise(config.into_current())
+}
+
+pub(crate) fn supervise(config: RunConfig) -> Result<(), Failure> {
     let signals = signals::Signals::listen().map_err(|error| {
         Failure::failed_with_hint(error, "e2d could not install its signal handlers").reason(Code::InternalError)
     })?;
@@ -101,7 +105,7 @@ fn reexec(signals: &signals::Signals) -> Failure {
 /// Starts the daemon's tasks and listeners, and runs the reconcile loop until it ends.
 ///
 /// Returns whether the process should then exit or re-exec. Fails if startup fails or the planner refuses to run.
-async fn serve(config: Config, signals: signals::Signals) -> Result<AfterLoop, Failure> {
+async fn serve(config: RunConfig, signals: signals::Signals) -> Result<AfterLoop, Failure> {
     let (events, mut inbox) = mpsc::channel(EVENT_QUEUE);
     let tasks = TaskTracker::new();
 
@@ -168,7 +172,7 @@ fn revision_probe(executor: Arc<apply::Executor>) -> admin::RevisionProbe {
 }
 
 /// Waits for the data disk. Returns `Some` if a signal to exit or re-exec arrives first.
-async fn wait_for_disk(config: &Config, inbox: &mut mpsc::Receiver<Event>) -> Option<AfterLoop> {
+async fn wait_for_disk(config: &RunConfig, inbox: &mut mpsc::Receiver<Event>) -> Option<AfterLoop> {
     let signalled = async {
         loop {
             match inbox.recv().await {

@@ -1,7 +1,7 @@
 //! Opens the configured backup store and its encryption keys, and converts its results for the core.
 
-use crate::config::store::StoreUrl;
-use crate::config::{KeyKind, Site, StoreAccess};
+use crate::config::store::Location;
+use crate::config::{KeyKind, SiteConfig, StoreAccess};
 use camino::Utf8Path;
 use e2d_aws::{Bucket, KmsArn, KmsKey, S3Store};
 use e2d_backup::catalogue::{self, Contents, ListedSnapshot};
@@ -9,11 +9,13 @@ use e2d_backup::keys::{FileKey, Keys, MasterKey, MasterKeyError, Passphrase};
 use e2d_backup::replica::KeyedStore;
 use e2d_backup::snapshot::{Manifest, StoredSnapshot};
 use e2d_backup::store::{DirectoryStore, RootPolicy, Store, StoreError};
+use e2d_backup::transfer::Link;
+use e2d_cloud::{CloudStore, CloudUrl, Variables};
 use e2d_core::observe::{DamagedSnapshot, SnapshotInfo, StorePollError, UnreadableSnapshot};
 use e2d_pki::gossip::{SecretError, load_key_material, load_passphrase};
 use e2d_support::error::chain;
 use std::io;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 const MOUNT_RECORD: &str = "store-mount";
 const REPLICA_MOUNT_RECORD: &str = "replica-mount";
@@ -21,17 +23,20 @@ const REPLICA_MOUNT_RECORD: &str = "replica-mount";
 /// Opens the backup store without creating its directory. Returns `None` if none is configured.
 ///
 /// Fails if the path is relative and the working directory no longer exists.
-pub(crate) fn open(site: &Site) -> io::Result<Option<Arc<dyn Store>>> {
+pub(crate) fn open(site: &SiteConfig) -> io::Result<Option<Arc<dyn Store>>> {
     connect(&site.store_access())
 }
 
 /// Like [`open`], for an agent: uploads use less memory, and a store must be configured.
-pub(crate) fn open_for_agent(site: &Site, state_dir: &Utf8Path) -> io::Result<Arc<dyn Store>> {
+pub(crate) fn open_for_agent(site: &SiteConfig, state_dir: &Utf8Path) -> io::Result<Arc<dyn Store>> {
     let access = site.store_access();
     match &access.url {
-        StoreUrl::None => Err(io::ErrorKind::NotFound.into()),
-        StoreUrl::Folder(dir) => Ok(daemon_directory(&camino::absolute_utf8(dir)?, RootPolicy::MustExist, state_dir)),
-        StoreUrl::Bucket(name) => Ok(Arc::new(bucket(&access, name).with_low_memory())),
+        Location::None => Err(io::ErrorKind::NotFound.into()),
+        Location::Directory(dir) => {
+            Ok(daemon_directory(&camino::absolute_utf8(dir)?, RootPolicy::MustExist, state_dir))
+        }
+        Location::S3(name) => Ok(Arc::new(bucket(&access, name).with_low_memory())),
+        Location::Cloud(url) => Ok(Arc::new(cloud(&access, url))),
     }
 }
 
@@ -49,7 +54,7 @@ pub(crate) fn open_secondary(access: &StoreAccess) -> Result<KeyedStore, KeysErr
 
 /// Like [`open_secondary`], for a daemon's replica. It remembers a directory's mount in the state directory.
 pub(crate) fn open_replica(access: &StoreAccess, state_dir: &Utf8Path) -> Result<KeyedStore, KeysError> {
-    let StoreUrl::Folder(dir) = &access.url else { return open_secondary(access) };
+    let Location::Directory(dir) = &access.url else { return open_secondary(access) };
     let directory = DirectoryStore::new(camino::absolute_utf8(dir).map_err(KeysError::Path)?, RootPolicy::MustExist);
 
     let store = Arc::new(directory.with_mount_record(state_dir.join(REPLICA_MOUNT_RECORD)));
@@ -58,17 +63,33 @@ pub(crate) fn open_replica(access: &StoreAccess, state_dir: &Utf8Path) -> Result
 
 pub(crate) fn connect(access: &StoreAccess) -> io::Result<Option<Arc<dyn Store>>> {
     Ok(match &access.url {
-        StoreUrl::None => None,
-        StoreUrl::Folder(dir) => {
+        Location::None => None,
+        Location::Directory(dir) => {
             Some(Arc::new(DirectoryStore::new(camino::absolute_utf8(dir)?, RootPolicy::MustExist)))
         }
-        StoreUrl::Bucket(name) => Some(Arc::new(bucket(access, name))),
+        Location::S3(name) => Some(Arc::new(bucket(access, name))),
+        Location::Cloud(url) => Some(Arc::new(cloud(access, url))),
     })
 }
 
 /// Opens a bucket with its credentials and server-side encryption.
 pub(crate) fn bucket(access: &StoreAccess, name: &Bucket) -> S3Store {
-    S3Store::new(name.clone(), access.aws.clone()).with_sse(access.sse.clone()).with_profile(access.profile.clone())
+    S3Store::new(name.clone(), access.aws.clone())
+        .with_sse(access.sse.clone())
+        .with_profile(access.profile.clone())
+        .with_link(link(access))
+}
+
+pub(crate) fn cloud(access: &StoreAccess, url: &CloudUrl) -> CloudStore {
+    CloudStore::new(url.clone(), Variables::from_environment(), link(access))
+}
+
+/// All stores of a process share the machine's network.
+fn link(access: &StoreAccess) -> Link {
+    static LINK: LazyLock<Link> = LazyLock::new(Link::default);
+
+    let link = LINK.clone().with_upload_limit(access.upload_limit);
+    if access.is_primary { link } else { link.in_background() }
 }
 
 pub(crate) fn kms_key(access: &StoreAccess, arn: &KmsArn) -> KmsKey {
@@ -87,7 +108,7 @@ pub(crate) enum KeysError {
 }
 
 /// Loads the master keys for backup encryption.
-pub(crate) fn keys(site: &Site) -> Result<Keys, KeysError> {
+pub(crate) fn keys(site: &SiteConfig) -> Result<Keys, KeysError> {
     master_keys(&site.store_access())
 }
 

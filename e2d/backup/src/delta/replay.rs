@@ -30,10 +30,7 @@ pub enum ReplayError {
     /// The deltas cannot currently be listed or read.
     #[error(transparent)]
     Segment(#[from] DeltaError),
-    #[error(
-        "deltas cover revisions {from} to {reaches}, but not {wanted}; run `e2d restore --revision \
-         {reaches}` to restore the latest reachable revision"
-    )]
+    #[error("deltas cover revisions {from} to {reaches}, but not {wanted}; {}", gap_advice(*reaches, source.as_ref()))]
     Gap {
         /// The snapshot's revision.
         from: Revision,
@@ -45,6 +42,20 @@ pub enum ReplayError {
     },
     #[error("cannot apply deltas to database {path}")]
     Database { path: Utf8PathBuf, source: DatabaseError },
+}
+
+/// A delta that cannot be read now, such as an archived one, is not lost.
+fn gap_advice(reaches: Revision, cause: Option<&DeltaError>) -> String {
+    let earlier = format!(
+        "`e2d restore --revision {reaches}`, with --into or --cluster, to restore the latest reachable revision"
+    );
+
+    match cause {
+        Some(DeltaError::Store { .. } | DeltaError::Key { .. }) => {
+            format!("make the next delta readable and retry; only if that is impossible, run {earlier}")
+        }
+        _ => format!("run {earlier}"),
+    }
 }
 
 impl ReplayError {

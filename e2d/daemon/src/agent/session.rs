@@ -3,7 +3,7 @@
 use super::event::{Outcome, SessionEvent};
 use super::{Context, EVENT_QUEUE, allocator};
 use crate::admin::request::Request;
-use crate::config::{Site, etcd_path};
+use crate::config::{SiteConfig, etcd_path};
 use crate::engine::{Engine, Etcd, audit, delta_writer};
 use crate::source::{AuthReader, Connection};
 use e2d_core::base::version::Release;
@@ -150,7 +150,7 @@ async fn apply(
 }
 
 /// Selects binaries of the cluster's minor version. With another, a drill could fail although the backup is sound.
-async fn drill_tools(site: &Site, etcd_version: &str) -> Result<Arc<Alternatives>, String> {
+async fn drill_tools(site: &SiteConfig, etcd_version: &str) -> Result<Arc<Alternatives>, String> {
     let wanted = Release::from(etcd_version.parse::<EtcdVersion>().map_err(|error| chain(&error))?);
     let etcdutl = if wanted.minor < 5 { "the etcdutl of 3.5.10 or newer" } else { "etcdutl" };
     let missing =

@@ -8,7 +8,7 @@ use super::exit::{Exit, Failure};
 use super::output::{Format, json, print};
 use super::rpc;
 use super::site::SiteArgs;
-use crate::config::{self, ClientAccess, KeyPair};
+use crate::config::{self, ClientConfig, KeyPair};
 use crate::proto::StatusReply;
 use crate::status::code::Code;
 use crate::status::disk;
@@ -56,10 +56,10 @@ impl EnvArgs {
     pub fn execute(&self) -> Result<(), Failure> {
         let raw_config =
             self.site.raw_config(std::env::vars_os()).read_file().map_err(config::InvalidConfigError::from)?;
-        let mut access = config::client_access(&raw_config)?;
+        let mut access = config::parse_client(&raw_config)?;
         super::print_warnings(&raw_config);
 
-        let socket = self.site.socket(&access.site);
+        let socket = self.site.socket_path(&access.site);
         let endpoints = match rpc::block_on(rpc::status(&socket)) {
             Ok(reply) if reply.is_agent() => {
                 return Err(rpc::unsupported_by_agent(
@@ -98,7 +98,7 @@ impl EnvArgs {
 }
 
 /// Returns the client URLs of the started voters. A learner rejects most etcdctl requests.
-fn endpoints_from_daemon(reply: &StatusReply, access: &ClientAccess) -> Vec<String> {
+fn endpoints_from_daemon(reply: &StatusReply, access: &ClientConfig) -> Vec<String> {
     let voters = reply.members.iter().filter(|member| member.started && !member.learner);
     let url = |member: &crate::proto::Member| match member.client_url.as_str() {
         "" => client_url(&member.peer_url, access),
@@ -107,12 +107,12 @@ fn endpoints_from_daemon(reply: &StatusReply, access: &ClientAccess) -> Vec<Stri
     voters.filter_map(url).collect()
 }
 
-fn endpoints_from_disk(saved: &SavedClusterState, access: &ClientAccess) -> Vec<String> {
+fn endpoints_from_disk(saved: &SavedClusterState, access: &ClientConfig) -> Vec<String> {
     saved.last_members().iter().filter_map(|member| client_url(&member.peer_url, access)).collect()
 }
 
 /// Derives a client URL from a peer URL, assuming the same client port as on this node.
-fn client_url(peer_url: &str, access: &ClientAccess) -> Option<String> {
+fn client_url(peer_url: &str, access: &ClientConfig) -> Option<String> {
     let url: e2d_etcd::launch::Url = peer_url.parse().ok()?;
     let scheme = if url.is_tls() { "https" } else { "http" };
     let host = url.authority().rsplit_once(':').map_or(url.host(), |(host, _)| host);
@@ -120,13 +120,13 @@ fn client_url(peer_url: &str, access: &ClientAccess) -> Option<String> {
 }
 
 /// Returns this node's configured client URL. Defaults to loopback, where etcd always listens.
-fn local_endpoint(access: &ClientAccess) -> String {
+fn local_endpoint(access: &ClientConfig) -> String {
     let scheme = if access.authority.is_some() { "https" } else { "http" };
     let address = SocketAddr::new(access.host.unwrap_or(IpAddr::V4(Ipv4Addr::LOCALHOST)), access.client_port);
     format!("{scheme}://{address}")
 }
 
-fn variables(endpoints: &[String], access: &ClientAccess) -> Result<Variables, EnvError> {
+fn variables(endpoints: &[String], access: &ClientConfig) -> Result<Variables, EnvError> {
     let mut variables = vec![(API, "3".to_owned()), ("ETCDCTL_ENDPOINTS", endpoints.join(","))];
     if endpoints.iter().any(|endpoint| endpoint.starts_with("https:")) {
         let (ca_cert, server) =
@@ -166,19 +166,19 @@ mod tests {
     use e2d_core::base::id::MemberId;
     use e2d_core::state::lineage::StoredMember;
 
-    fn plain_access() -> ClientAccess {
-        config::client_access(&RawConfig::new([], [])).unwrap()
+    fn plain_access() -> ClientConfig {
+        config::parse_client(&RawConfig::new([], [])).unwrap()
     }
 
-    fn tls_access() -> ClientAccess {
+    fn tls_access() -> ClientConfig {
         let server = KeyPair { cert: "/k/it's/s.crt".into(), key: "/k/$(id)/s.key".into() };
-        ClientAccess { authority: Some("/k/ca crt".into()), server: Some(server), ..plain_access() }
+        ClientConfig { authority: Some("/k/ca crt".into()), server: Some(server), ..plain_access() }
     }
 
     #[test]
     fn local_endpoint_follows_host_port_and_tls() {
         assert_eq!(local_endpoint(&plain_access()), "http://127.0.0.1:2379");
-        let reach = ClientAccess { host: Some("::1".parse().unwrap()), client_port: 9, ..tls_access() };
+        let reach = ClientConfig { host: Some("::1".parse().unwrap()), client_port: 9, ..tls_access() };
         assert_eq!(local_endpoint(&reach), "https://[::1]:9");
     }
 

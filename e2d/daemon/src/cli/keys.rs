@@ -15,7 +15,7 @@ use super::output::{Format, note};
 use super::rpc;
 use super::snapshot::{Catalog, EpochFlag, StoreArgs, name_epoch, scratch_dir};
 use crate::agent_store::scope::{Scope, Wanted};
-use crate::config::Site;
+use crate::config::SiteConfig;
 use clap::{Args, Subcommand};
 use e2d_history::History;
 use e2d_terminal::conventions::Flags as _;
@@ -97,7 +97,7 @@ impl Command {
     }
 }
 
-async fn open(site: &Site, epoch: EpochFlag, wanted: Wanted) -> Result<(History, Option<Scope>), Failure> {
+async fn open(site: &SiteConfig, epoch: EpochFlag, wanted: Wanted) -> Result<(History, Option<Scope>), Failure> {
     let mut catalog = Box::pin(Catalog::open_without_deltas(site)).await?;
     catalog.narrow(epoch, wanted).await?;
 

@@ -45,12 +45,12 @@ struct CreateError {
 impl ReportArgs {
     /// Writes the report and prints its path. An unhealthy cluster is not a failure.
     pub fn execute(&self) -> Result<(), Failure> {
-        let site = self.site.site(std::env::vars_os())?;
+        let site = self.site.read(std::env::vars_os())?;
         let observed = rpc::block_on(async {
             let status = status::fetch(&self.site, &site).await?.reply;
             let chart = page::Activity::default().chart(&site, &status, CHART_TIMEOUT).await;
             let flags = self.site.append_to("");
-            Ok(page::observe(status, chart, &site.data_dir, &self.site.socket(&site), self.last, flags).await)
+            Ok(page::observe(status, chart, &site.data_dir, &self.site.socket_path(&site), self.last, flags).await)
         })?;
         let html = page::render(&observed, Mode::Report)?.html;
         let default = || observed.at.strftime("e2d-report-%Y%m%dT%H%M%SZ.html").to_string().into();

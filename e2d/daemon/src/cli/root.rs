@@ -137,5 +137,5 @@ fn run_daemon(args: &RunArgs, verbose: bool) -> Result<(), Failure> {
     log_warnings(&draft);
     log_each(&unused);
 
-    crate::run::run(draft.resolve_host(config::default_route_address)?)
+    crate::run::supervise(draft.with_host(config::default_route_address)?)
 }

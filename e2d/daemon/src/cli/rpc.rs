@@ -26,7 +26,7 @@ struct DaemonError(String);
 
 /// Resolves the admin socket of the selected node.
 pub(super) fn socket(site: &SiteArgs) -> Result<Utf8PathBuf, Failure> {
-    Ok(site.socket(&site.site(std::env::vars_os())?))
+    Ok(site.socket_path(&site.read(std::env::vars_os())?))
 }
 
 /// Runs `work` on a new single-threaded runtime.

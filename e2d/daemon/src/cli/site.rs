@@ -1,6 +1,6 @@
 //! Flags that select the local node, shared by all client commands.
 
-use crate::config::{self, InvalidConfigError, RawConfig, Site, keys};
+use crate::config::{self, InvalidConfigError, RawConfig, Site, SiteConfig, keys};
 use camino::Utf8PathBuf;
 use clap::Args;
 use std::ffi::OsString;
@@ -31,13 +31,24 @@ impl SiteArgs {
         &self,
         environment: impl IntoIterator<Item = (OsString, OsString)>,
     ) -> Result<Site, InvalidConfigError> {
+        self.read(environment)?.into_released()
+    }
+
+    pub(super) fn read(
+        &self,
+        environment: impl IntoIterator<Item = (OsString, OsString)>,
+    ) -> Result<SiteConfig, InvalidConfigError> {
         let given = self.raw_config(environment).read_file()?;
-        config::site(&given).inspect(|_| super::print_warnings(&given))
+        config::parse_site(&given).inspect(|_| super::print_warnings(&given))
     }
 
     /// Returns the path of the daemon's admin socket.
     #[must_use]
     pub fn socket(&self, site: &Site) -> Utf8PathBuf {
+        self.socket.clone().unwrap_or_else(|| site.socket())
+    }
+
+    pub(super) fn socket_path(&self, site: &SiteConfig) -> Utf8PathBuf {
         self.socket.clone().unwrap_or_else(|| site.socket())
     }
 
@@ -62,7 +73,7 @@ pub(super) fn is_store_named(
         let size = (keys::REQUIRED_CLUSTER_SIZE.decl.name.to_owned(), OsString::from(size));
         let others = flags.iter().filter(|(name, _)| *name != size.0).cloned();
         let given = RawConfig::new(others.chain([size.clone()]), environment.iter().cloned());
-        config::site(&given.read_file()?).map(|site| site.store)
+        config::parse_site(&given.read_file()?).map(|site| site.store)
     };
     Ok(of_size("1")? == of_size("3")?)
 }

@@ -28,8 +28,8 @@ use super::exit::Failure;
 use super::output::{Format, print};
 use super::rpc;
 use super::site::{SiteArgs, append_flags, given_flags, is_store_named};
-use crate::config::store::{self, StoreUrl};
-use crate::config::{self, InvalidConfigError, RawConfig, Site};
+use crate::config::store::Location;
+use crate::config::{self, InvalidConfigError, RawConfig, SiteConfig};
 use crate::proto::StatusReply;
 use camino::Utf8PathBuf;
 use catalog::Item;
@@ -117,18 +117,18 @@ impl StoreArgs {
     }
 
     /// Resolves the node's configuration. If no backup store is specified, uses that of the running daemon.
-    pub(super) async fn site(&self) -> Result<Site, Failure> {
+    pub(super) async fn site(&self) -> Result<SiteConfig, Failure> {
         let environment: Vec<_> = std::env::vars_os().collect();
         let flags: Vec<_> = self.site.flags().into_iter().chain(self.flags()).collect();
         let is_named = is_store_named(&flags, &environment)?;
         let given = RawConfig::new(flags, environment).read_file().map_err(InvalidConfigError::from)?;
-        let site = config::site(&given)?;
+        let site = config::parse_site(&given)?;
         super::print_warnings(&given);
         if is_named {
             return Ok(site);
         }
-        match rpc::status(&self.site.socket(&site)).await {
-            Ok(reply) => Ok(Site { store: daemon_store(&reply)?, ..site }),
+        match rpc::status(&self.site.socket_path(&site)).await {
+            Ok(reply) => Ok(SiteConfig { store: daemon_store(&reply)?, ..site }),
             // The daemon is unreachable, so only the configuration is available.
             Err(_) => Ok(site),
         }
@@ -136,9 +136,9 @@ impl StoreArgs {
 }
 
 /// Returns the daemon's backup store.
-fn daemon_store(reply: &StatusReply) -> Result<StoreUrl, Failure> {
-    let Some(info) = &reply.store else { return Ok(StoreUrl::None) };
-    store::parse(&info.url).map_err(|_| {
+fn daemon_store(reply: &StatusReply) -> Result<Location, Failure> {
+    let Some(info) = &reply.store else { return Ok(Location::None) };
+    Location::parse(&info.url).map_err(|_| {
         let hint = "use the same e2d version as the daemon, or pass --snapshot-url";
         Failure::failed_with_hint(UnsupportedStoreError { url: info.url.clone() }, hint).reason(Code::StoreUnsupported)
     })
@@ -358,7 +358,7 @@ pub(super) fn until_interrupted<T>(command: impl Future<Output = Result<T, Failu
 
 /// Returns the directory for temporary databases: the node's state directory if it exists, otherwise the system's
 /// temporary directory.
-pub(super) fn scratch_dir(site: &Site) -> Utf8PathBuf {
+pub(super) fn scratch_dir(site: &SiteConfig) -> Utf8PathBuf {
     let state_dir = e2d_etcd::datadir::state_dir(&site.data_dir);
     let temporary = || Utf8PathBuf::from_path_buf(std::env::temp_dir()).unwrap_or_else(|_| "/tmp".into());
     if state_dir.is_dir() { state_dir } else { temporary() }

@@ -4,8 +4,8 @@ use super::exit::{Exit, Failure};
 use super::output::{Format, json};
 use super::rpc;
 use super::site::{SiteArgs, is_store_named};
-use crate::config::Site;
-use crate::config::store::StoreUrl;
+use crate::config::SiteConfig;
+use crate::config::store::Location;
 use crate::proto::Health;
 use crate::status::watch::{self, View};
 use crate::status::{fix, health, offline, render};
@@ -85,7 +85,7 @@ pub(super) fn show(
     repeat: bool,
     render: impl Fn(&View) -> Result<String, Failure>,
 ) -> Result<View, Failure> {
-    let site = args.site(std::env::vars_os())?;
+    let site = args.read(std::env::vars_os())?;
     let poll = async || {
         let mut view = fetch(args, &site).await?;
         // Neither an offline status nor an older daemon's reply includes health.
@@ -106,8 +106,8 @@ pub(super) fn show(
 }
 
 /// Asks the daemon, and falls back to the data directory and the backup store.
-pub(super) async fn fetch(args: &SiteArgs, site: &Site) -> Result<View, Failure> {
-    let (cause, failure) = match rpc::try_status(&args.socket(site)).await {
+pub(super) async fn fetch(args: &SiteArgs, site: &SiteConfig) -> Result<View, Failure> {
+    let (cause, failure) = match rpc::try_status(&args.socket_path(site)).await {
         Ok(reply) => return Ok(View { reply, source: offline::FROM_DISK, failure: None }),
         Err(error) => (rpc::code(&error), rpc::failure(error)),
     };
@@ -116,7 +116,7 @@ pub(super) async fn fetch(args: &SiteArgs, site: &Site) -> Result<View, Failure>
     }
     // If no store is set here and the default one does not exist, the daemon was configured with another.
     let default = site.data_dir.join(DEFAULT_STORE);
-    let is_absent = !default.exists() && site.store == StoreUrl::Folder(default);
+    let is_absent = !default.exists() && site.store == Location::Directory(default);
     let is_store_known = !is_absent || is_store_named(&args.flags(), &std::env::vars_os().collect::<Vec<_>>())?;
     match offline::collect(site, is_store_known, cause).await {
         Some((reply, source)) => Ok(View { reply, source, failure: Some(failure) }),

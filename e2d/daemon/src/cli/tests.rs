@@ -65,14 +65,14 @@ fn dry_run_is_the_default_and_cannot_be_confirmed() {
 fn node_is_selected_by_data_dir_or_socket() {
     for arguments in [["members", "--data-dir", "/d", "list"], ["members", "list", "--data-dir", "/d"]] {
         let Command::Members(args) = parse(&arguments).unwrap().command else { panic!("{arguments:?}") };
-        let site = args.site.site([]).unwrap();
-        assert_eq!(args.site.socket(&site), "/d/e2d/e2d.sock");
+        let site = args.site.read([]).unwrap();
+        assert_eq!(args.site.socket_path(&site), "/d/e2d/e2d.sock");
     }
     let Command::Status(args) = parse(&["status"]).unwrap().command else { panic!() };
-    let site = args.site.site([("E2D_DATA_DIR".into(), "/e".into())]).unwrap();
-    assert_eq!(args.site.socket(&site), "/e/e2d/e2d.sock");
+    let site = args.site.read([("E2D_DATA_DIR".into(), "/e".into())]).unwrap();
+    assert_eq!(args.site.socket_path(&site), "/e/e2d/e2d.sock");
     let Command::Status(args) = parse(&["status", "--socket", "/s"]).unwrap().command else { panic!() };
-    assert_eq!(args.site.socket(&site), "/s");
+    assert_eq!(args.site.socket_path(&site), "/s");
 }
 
 #[test]

@@ -39,7 +39,7 @@ pub struct UiArgs {
 impl UiArgs {
     /// Prints the URL, and serves the page until interrupted.
     pub fn execute(&self) -> Result<(), Failure> {
-        let site = self.site.site(std::env::vars_os())?;
+        let site = self.site.read(std::env::vars_os())?;
         rpc::block_on(async {
             // Report a wrong --data-dir in the terminal instead of the browser.
             status::fetch(&self.site, &site).await?;
@@ -53,7 +53,7 @@ impl UiArgs {
                 async move {
                     let status = status::fetch(&args, &site).await?.reply;
                     let chart = activity.lock().await.chart(&site, &status, CHART_TIMEOUT).await;
-                    Ok(page::observe(status, chart, &site.data_dir, &args.socket(&site), last, args.append_to(""))
+                    Ok(page::observe(status, chart, &site.data_dir, &args.socket_path(&site), last, args.append_to(""))
                         .await)
                 }
             };

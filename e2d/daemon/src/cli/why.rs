@@ -5,7 +5,7 @@ use super::member_names::invalid_member;
 use super::output::{Format, json, note, print};
 use super::rpc;
 use super::site::SiteArgs;
-use crate::config::Site;
+use crate::config::SiteConfig;
 use crate::journal::{Entry, Journal};
 use crate::proto::admin_client::AdminClient;
 use crate::proto::{DecisionsRequest, StatusReply};
@@ -71,7 +71,7 @@ impl WhyArgs {
 
     /// `name` is the MEMBER argument, unless that is a full ID.
     pub(super) fn execute_with(&self, detail: &WhyDetail, name: Option<&str>) -> Result<(), Failure> {
-        let site = self.site.site(std::env::vars_os())?;
+        let site = self.site.read(std::env::vars_os())?;
         let request = DecisionsRequest { containing: self.member.map(|member| member.to_string()), last: self.last };
         match self.output {
             Format::Json if self.cluster => rpc::block_on(self.print_cluster_json(&site, &request)),
@@ -86,7 +86,7 @@ impl WhyArgs {
         }
     }
 
-    async fn print_cluster_json(&self, site: &Site, request: &DecisionsRequest) -> Result<(), Failure> {
+    async fn print_cluster_json(&self, site: &SiteConfig, request: &DecisionsRequest) -> Result<(), Failure> {
         let on_disk = read_local(site, request)?;
         let (daemon, status) = self.connect(site).await;
         let nodes = self.nodes(site, &status);
@@ -98,7 +98,7 @@ impl WhyArgs {
         Ok(())
     }
 
-    async fn summarize(&self, site: &Site, containing: Option<String>, last: u32) -> Result<Summary, Failure> {
+    async fn summarize(&self, site: &SiteConfig, containing: Option<String>, last: u32) -> Result<Summary, Failure> {
         let request = timeline::with_context(&DecisionsRequest { containing, last });
         let on_disk = read_local(site, &request)?;
         let (daemon, status) = self.connect(site).await;
@@ -107,7 +107,7 @@ impl WhyArgs {
     }
 
     /// A name stands for several IDs after a replacement, so this reads the whole logs and filters them here.
-    async fn summarize_member(&self, site: &Site, name: &str) -> Result<Summary, Failure> {
+    async fn summarize_member(&self, site: &SiteConfig, name: &str) -> Result<Summary, Failure> {
         let mut summary = self.summarize(site, None, u32::MAX).await?;
         if summary.keep_mentions(name) {
             return Ok(summary);
@@ -120,7 +120,7 @@ impl WhyArgs {
         }
     }
 
-    fn print_table(&self, site: &Site, summary: &Summary, detail: &WhyDetail) -> Result<(), Failure> {
+    fn print_table(&self, site: &SiteConfig, summary: &Summary, detail: &WhyDetail) -> Result<(), Failure> {
         let is_shown = |row: &Row| detail.all || !row.is_routine;
         print(&table(&summary.select(self.last as usize, is_shown), !self.local))?;
 
@@ -140,8 +140,8 @@ impl WhyArgs {
     }
 
     /// Returns the local daemon and its status. If it does not respond, the status has only the node ID.
-    async fn connect(&self, site: &Site) -> (Option<AdminClient<Channel>>, StatusReply) {
-        let socket = self.site.socket(site);
+    async fn connect(&self, site: &SiteConfig) -> (Option<AdminClient<Channel>>, StatusReply) {
+        let socket = self.site.socket_path(site);
         if let Ok(Ok(status)) = tokio::time::timeout(DAEMON_TIMEOUT, rpc::try_status(&socket)).await {
             return (crate::admin::connect(&socket).await.ok(), status);
         }
@@ -150,7 +150,7 @@ impl WhyArgs {
         (None, StatusReply { node: node.unwrap_or_default(), ..StatusReply::default() })
     }
 
-    fn nodes(&self, site: &Site, status: &StatusReply) -> Vec<Node> {
+    fn nodes(&self, site: &SiteConfig, status: &StatusReply) -> Vec<Node> {
         // A corrupt state file must not hide the log. `e2d status` reports it.
         let saved = disk::recall(&site.data_dir).unwrap_or_default();
         let mut nodes = timeline::nodes(status, saved.last_members());
@@ -161,7 +161,7 @@ impl WhyArgs {
     }
 }
 
-fn read_local(site: &Site, request: &DecisionsRequest) -> Result<Vec<Entry>, Failure> {
+fn read_local(site: &SiteConfig, request: &DecisionsRequest) -> Result<Vec<Entry>, Failure> {
     let state_dir = e2d_etcd::datadir::state_dir(&site.data_dir);
     let entries = Journal::new(&state_dir).read(request.containing.as_deref(), request.last as usize);
     entries.map_err(|error| disk::unreadable(state_dir, error))

@@ -4,7 +4,7 @@ pub(super) mod kubeadm;
 
 use super::address::{self, Seed};
 use super::value::Label;
-use super::{KeyPair, Log, Replica, Site, Snapshots, ValueError};
+use super::{KeyPair, Log, Replica, Schedule, SiteConfig, ValueError};
 use camino::Utf8PathBuf;
 use e2d_core::base::id::{ClusterId, Epoch};
 use secrecy::SecretString;
@@ -16,10 +16,10 @@ pub(super) const CLIENT_PORT: u16 = 2379;
 
 #[derive(Clone, Debug)]
 pub(crate) struct AgentConfig {
-    pub(crate) site: Site,
+    pub(crate) site: SiteConfig,
     /// `None` means the hostname.
     pub(crate) label: Option<Label>,
-    pub(crate) snapshots: Snapshots,
+    pub(crate) snapshots: Schedule,
     pub(crate) replica: Option<Replica>,
     pub(crate) log: Log,
     pub(crate) metrics_addr: Option<SocketAddr>,

@@ -247,15 +247,25 @@ pub(super) fn display_value(key: &Decl, text: &str) -> String {
     if key.secret {
         return "<hidden>".into();
     }
-    let text = match (text.split_once("://"), text.rsplit_once('@')) {
-        (Some((scheme, _)), Some((_, rest))) => format!("{scheme}://<hidden>@{rest}"),
-        _ => text.to_owned(),
-    };
+    let text = hide_credentials(text);
     if text.chars().count() <= MAX_QUOTED_CHARS {
         return format!("{text:?}");
     }
     let start: String = text.chars().take(MAX_QUOTED_CHARS).collect();
     format!("{start:?} (truncated)")
+}
+
+/// Hides the password of a URL, and the query of a signed one.
+pub(crate) fn hide_credentials(text: &str) -> String {
+    let text = match (text.split_once("://"), text.rsplit_once('@')) {
+        (Some((scheme, _)), Some((_, rest))) => format!("{scheme}://<hidden>@{rest}"),
+        _ => text.to_owned(),
+    };
+
+    match text.split_once('?') {
+        Some((url, query)) if query.contains("sig=") || query.contains("Signature=") => format!("{url}?<hidden>"),
+        _ => text,
+    }
 }
 
 /// Formats the key's example in the syntax of the source that set the invalid value.

@@ -1,7 +1,7 @@
 //! Generates the least-privilege IAM policy for a configuration.
 
 use super::discovery::{Discovery, Hooks};
-use super::store::StoreUrl;
+use super::store::Location;
 use super::{DraftConfig, StoreAccess};
 use e2d_backup::store::RuleMode;
 use serde_json::{Value, json};
@@ -16,34 +16,40 @@ pub fn policy(config: &DraftConfig, partition: &str, groups: &[String]) -> Optio
 }
 
 fn backups(config: &DraftConfig, partition: &str) -> Vec<Value> {
-    let mut statements = store("Backup", &config.site.store_access(), Some(config.snapshots.lifecycle), partition);
-    let replica = config.cluster.replica.as_ref().map(|replica| ("Replica", &replica.access, Some(RuleMode::Check)));
-    let source = config.cluster.restore_from.as_ref().map(|source| ("RestoreSource", &source.access, None));
+    let lifecycle = config.snapshots.lifecycle;
+    let mut statements = store("Backup", &config.site.store_access(), Use::Write { lifecycle }, partition);
+
+    let copies = Use::Write { lifecycle: lifecycle.map(|_| RuleMode::Check) };
+    let replica = config.cluster.replica.as_ref().map(|replica| ("Replica", &replica.access, copies));
+    let source = config.cluster.restore_from.as_ref().map(|source| ("RestoreSource", &source.access, Use::Read));
     // A store with its own profile is accessed by another identity.
-    for (name, access, mode) in replica.into_iter().chain(source).filter(|(_, access, _)| access.profile.is_none()) {
-        statements.extend(store(name, access, mode, partition));
+    for (name, access, usage) in replica.into_iter().chain(source).filter(|(_, access, _)| access.profile.is_none()) {
+        statements.extend(store(name, access, usage, partition));
     }
     statements
 }
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Use {
+    Read,
+    Write { lifecycle: Option<RuleMode> },
+}
+
 /// Returns the IAM policy statements for one backup store: its S3 bucket, if it is one, and its KMS keys.
 ///
-/// `name` prefixes the statement IDs. `mode` is `None` for a store that e2d only reads. Otherwise e2d writes to it, and
-/// `mode` says whether it also manages the bucket's lifecycle rules.
-fn store(name: &str, access: &StoreAccess, mode: Option<RuleMode>, partition: &str) -> Vec<Value> {
+/// `name` prefixes the statement IDs.
+fn store(name: &str, access: &StoreAccess, usage: Use, partition: &str) -> Vec<Value> {
     let mut statements = Vec::new();
 
-    if let StoreUrl::Bucket(bucket) = &access.url {
+    if let Location::S3(bucket) = &access.url {
         let arn = format!("arn:{partition}:s3:::{}", bucket.name());
         // No s3:prefix condition: S3 reports a missing object as 403 unless the caller may list the bucket.
         let mut on_bucket = vec!["s3:ListBucket"];
         let mut on_objects = vec!["s3:GetObject"];
-        if mode.is_some() {
+        if let Use::Write { lifecycle } = usage {
             on_objects.extend(["s3:PutObject", "s3:DeleteObject", "s3:AbortMultipartUpload"]);
-            on_bucket.push("s3:GetLifecycleConfiguration");
-        }
-        if mode == Some(RuleMode::Manage) {
-            on_bucket.push("s3:PutLifecycleConfiguration");
+            on_bucket.extend(lifecycle.map(|_| "s3:GetLifecycleConfiguration"));
+            on_bucket.extend((lifecycle == Some(RuleMode::Manage)).then_some("s3:PutLifecycleConfiguration"));
         }
 
         let objects_arn = format!("{arn}/{}*", literal(bucket.prefix()));
@@ -58,7 +64,7 @@ fn store(name: &str, access: &StoreAccess, mode: Option<RuleMode>, partition: &s
 
     for (index, key) in access.keys.kms.iter().enumerate() {
         // Only the first key encrypts new backups. The others decrypt older ones.
-        let encrypts = index == 0 && mode.is_some() && access.keys.encrypts_with_kms();
+        let encrypts = index == 0 && usage != Use::Read && access.keys.encrypts_with_kms();
         let actions: &[&str] = if encrypts { &["kms:Encrypt", "kms:Decrypt"] } else { &["kms:Decrypt"] };
         statements.push(kms(&format!("{name}Key{}", index + 1), actions, &key.to_string()));
     }

@@ -40,7 +40,7 @@ impl RawConfig {
         let (mut variables, others): (Vec<_>, Vec<_>) =
             environment.into_iter().partition(|(name, value)| ours(name) && !value.is_empty());
         variables.sort();
-        let aws_warnings = others.iter().filter_map(|(name, value)| suspicious::aws_variable(name, value)).collect();
+        let aws_warnings = others.iter().filter_map(|(name, value)| suspicious::cloud_variable(name, value)).collect();
 
         let mut etcdctl = others;
         etcdctl.retain(|(name, value)| name.as_encoded_bytes().starts_with(b"ETCDCTL_") && !value.is_empty());

@@ -1,11 +1,12 @@
 //! Resolves raw input into a validated configuration.
 //!
-//! [`parse`] is pure. [`DraftConfig::resolve_host`] adds the host's own address. Each reports all errors that it finds together.
+//! [`parse`] is pure. [`DraftConfig::with_host`] adds the host's own address. Each reports all errors that it finds together.
 
 mod agent;
 mod reader;
 mod secondary;
 mod sections;
+mod stores;
 
 pub(crate) use agent::parse_agent;
 
@@ -15,9 +16,9 @@ use super::keys;
 use super::network::{Keys, Listener, Network, SERVICES};
 use super::raw::RawConfig;
 use super::route::RouteError;
-use super::store::StoreUrl;
+use super::store::Location;
 use super::value::{Label, Size};
-use super::{ClientAccess, Cluster, Config, Etcd, Health, Log, Replica, Site, Snapshots};
+use super::{ClientConfig, Cluster, Etcd, Health, Log, Replica, RunConfig, Schedule, SiteConfig};
 use reader::{Read, Reader, Reported};
 use std::net::{IpAddr, Ipv4Addr};
 
@@ -29,12 +30,12 @@ pub struct DraftConfig {
     probe: Option<Listen>,
     keys: Option<Keys>,
     insecure: bool,
-    pub(super) site: Site,
+    pub(super) site: SiteConfig,
     label: Option<Label>,
     pub(super) cluster: Cluster,
     pub(super) health: Health,
     etcd: Etcd,
-    pub(super) snapshots: Snapshots,
+    pub(super) snapshots: Schedule,
     log: Log,
     warnings: Vec<Warning>,
 }
@@ -51,23 +52,23 @@ pub fn parse(raw: &RawConfig) -> Result<DraftConfig, InvalidConfigError> {
     Ok(DraftConfig { warnings: [raw.unknown_variables(), raw.suspicious_values()].concat(), ..draft })
 }
 
-/// Parses only the keys of `Site`, for client commands. The other keys' values are not validated.
-pub fn site(raw: &RawConfig) -> Result<Site, InvalidConfigError> {
+/// Parses only the keys of [`SiteConfig`], for client commands. The other keys' values are not validated.
+pub(crate) fn parse_site(raw: &RawConfig) -> Result<SiteConfig, InvalidConfigError> {
     let mut reader = Reader::new(raw)?;
     let site = reader.one(&keys::REQUIRED_CLUSTER_SIZE).and_then(|(size, _)| reader.site(size));
     reader.finish(site)
 }
 
 /// Parses only the keys of the replica of `site`'s backup store.
-pub(crate) fn replica(raw: &RawConfig, site: &Site) -> Result<Option<Replica>, InvalidConfigError> {
+pub(crate) fn replica(raw: &RawConfig, site: &SiteConfig) -> Result<Option<Replica>, InvalidConfigError> {
     let mut reader = Reader::new(raw)?;
     let replica = reader.replica(site);
     reader.finish(replica)
 }
 
-/// Parses only the keys that a client needs to connect to this node's etcd, and those of `Site`. The other keys' values
+/// Parses only the keys that a client needs to connect to this node's etcd, and those of [`SiteConfig`]. The other keys' values
 /// are not validated.
-pub fn client_access(raw: &RawConfig) -> Result<ClientAccess, InvalidConfigError> {
+pub(crate) fn parse_client(raw: &RawConfig) -> Result<ClientConfig, InvalidConfigError> {
     let mut reader = Reader::new(raw)?;
     let site = reader.one(&keys::REQUIRED_CLUSTER_SIZE).and_then(|(size, _)| reader.site(size));
     let access = reader.client_access(site);
@@ -91,7 +92,7 @@ fn draft(reader: &mut Reader<'_>) -> Read<DraftConfig> {
 
     // Recovery from quorum loss is automatic by default only with both peer discovery and a backup store.
     let discovers = cluster.as_ref().is_ok_and(|cluster| cluster.discovery().is_some());
-    let has_store = site.as_ref().is_ok_and(|site| site.store != StoreUrl::None);
+    let has_store = site.as_ref().is_ok_and(|site| site.store != Location::None);
     let health = reader.health(discovers && has_store);
     let etcd = reader.etcd();
     let snapshots = reader.snapshots();
@@ -101,6 +102,9 @@ fn draft(reader: &mut Reader<'_>) -> Read<DraftConfig> {
     let site = site?;
     let replica = reader.replica(&site);
     let restore_from = reader.restore_from(&site, replica.as_ref().ok().and_then(Option::as_ref));
+    if let Ok(replica) = &replica {
+        reader.check_store_settings(&site, replica.as_ref())?;
+    }
 
     let [Ok(client), Ok(peer), Ok(gossip), Ok(admin), Ok(metrics)] = listen else {
         return Err(Reported);
@@ -135,14 +139,11 @@ impl DraftConfig {
         &self.warnings
     }
 
-    /// Resolves this host's address, and checks that no listener is exposed without TLS or `--insecure` (S18).
-    ///
-    /// Calls `default_route` only if `--host` is not set, and either TLS is configured or other instances must reach
-    /// this one through EC2 discovery.
-    pub fn resolve_host(
+    /// Like [`Self::resolve_host`], for any configuration.
+    pub(crate) fn with_host(
         self,
         default_route: impl FnOnce() -> Result<IpAddr, RouteError>,
-    ) -> Result<Config, InvalidConfigError> {
+    ) -> Result<RunConfig, InvalidConfigError> {
         let must_be_reachable =
             self.cluster.discovery().is_some() && (self.insecure || self.cluster.size() != Size::One);
         let (host, host_origin) = match (self.host, &self.keys) {
@@ -165,7 +166,7 @@ impl DraftConfig {
         let network = Network::new(host, &listeners, probe, self.keys, self.insecure)
             .map_err(|problems| InvalidConfigError { problems })?;
 
-        Ok(Config {
+        Ok(RunConfig {
             site: self.site,
             label: self.label,
             cluster: self.cluster,

@@ -34,10 +34,11 @@ pub(super) fn setting(key: &Decl, text: &str, origin: &Origin) -> Option<Warning
     })
 }
 
-/// Checks an `AWS_*` variable, which is usually set in the same environment file. The warning omits the value, which
+/// Checks a variable of a cloud, which is usually set in the same environment file. The warning omits the value, which
 /// may be secret.
-pub(super) fn aws_variable(name: &OsStr, value: &OsStr) -> Option<Warning> {
-    let name = name.to_str().filter(|name| name.starts_with("AWS_"))?;
+pub(super) fn cloud_variable(name: &OsStr, value: &OsStr) -> Option<Warning> {
+    let is_of_cloud = |name: &&str| ["AWS_", "AZURE_", "GOOGLE_"].iter().any(|prefix| name.starts_with(prefix));
+    let name = name.to_str().filter(is_of_cloud)?;
     // The SDK expands `~` in the paths of its configuration files.
     let stray = stray::find(value.to_str()?.trim_start_matches("~/"))?;
     Some(Warning {

@@ -23,9 +23,9 @@ fn no_route() -> Result<IpAddr, RouteError> {
     panic!("the default route was asked for")
 }
 
-fn resolve(raw: &RawConfig) -> Result<Config, Vec<String>> {
+fn resolve(raw: &RawConfig) -> Result<RunConfig, Vec<String>> {
     let messages = |refused: InvalidConfigError| refused.problems.iter().map(ToString::to_string).collect::<Vec<_>>();
-    parse(raw).map_err(messages)?.resolve_host(no_route).map_err(messages)
+    parse(raw).map_err(messages)?.with_host(no_route).map_err(messages)
 }
 
 const KEYS: [(&str, &str); 6] = [
@@ -53,7 +53,7 @@ fn restore_at_accepts_an_unquoted_toml_time() {
 fn default_is_one_node_on_loopback() {
     let config = resolve(&flags(&[])).unwrap();
     assert_eq!(config.site.data_dir, "data");
-    assert_eq!(config.site.store, StoreUrl::Folder("data/e2d/store".into()));
+    assert_eq!(config.site.store, Location::Directory("data/e2d/store".into()));
     assert_eq!(config.site.socket(), "data/e2d/e2d.sock");
     assert_eq!(config.cluster, Cluster::new(Size::One, vec![]).unwrap());
     let network = &config.network;
@@ -99,7 +99,7 @@ fn empty_variable_counts_as_unset() {
 #[test]
 fn snapshot_url_alias_is_accepted_unless_it_conflicts() {
     let store = |raw: &RawConfig| resolve(raw).map(|config| config.site.store);
-    let dir = |path: &str| Ok(StoreUrl::Folder(path.into()));
+    let dir = |path: &str| Ok(Location::Directory(path.into()));
     for flag in ["snapshot-url", "snapshot-backup-url"] {
         assert_eq!(store(&flags(&[(flag, "file://b/")])), dir("b"));
     }
@@ -129,7 +129,7 @@ fn multi_node_cluster_requires_seeds() {
     let config = config.unwrap();
     let seeds: Vec<_> = config.cluster.seeds().iter().map(ToString::to_string).collect();
     assert_eq!(seeds, ["127.0.0.2:7980", "127.0.0.3:70", "b.c:7980"]);
-    assert_eq!(config.site.store, StoreUrl::None);
+    assert_eq!(config.site.store, Location::None);
     assert!(resolve(&flags(&[three, ("bootstrap-addrs", ",")])).is_err());
 }
 
@@ -159,12 +159,12 @@ fn non_loopback_address_requires_tls_or_insecure() {
 #[test]
 fn host_defaults_to_the_default_route_with_tls() {
     let address: IpAddr = "10.0.0.7".parse().unwrap();
-    let config = parse(&with_tls(&[])).unwrap().resolve_host(|| Ok(address)).unwrap();
+    let config = parse(&with_tls(&[])).unwrap().with_host(|| Ok(address)).unwrap();
     assert_eq!(config.network.client().to_string(), "10.0.0.7:2379");
     let listen: Vec<_> = config.network.client_listen().iter().map(ToString::to_string).collect();
     assert_eq!(listen, ["10.0.0.7:2379", "127.0.0.1:2379"]);
     assert_eq!(config.network.metrics().to_string(), "127.0.0.1:7982");
-    let refused = parse(&with_tls(&[])).unwrap().resolve_host(|| Err(RouteError::Unreachable(address))).unwrap_err();
+    let refused = parse(&with_tls(&[])).unwrap().with_host(|| Err(RouteError::Unreachable(address))).unwrap_err();
     assert!(refused.problems.iter().all(ConfigError::is_transient));
     // The default route is not queried if the host is set.
     assert_eq!(resolve(&with_tls(&[("host", "10.0.0.8")])).unwrap().network.host().to_string(), "10.0.0.8");
@@ -293,9 +293,9 @@ fn all_errors_are_reported_at_once() {
 #[test]
 fn site_ignores_unrelated_settings() {
     let variables = [("E2D_DATA_DIR", "/d"), ("E2D_REQUIRED_CLUSTER_SIZE", "3"), ("E2D_HOST", "nonsense")];
-    let found = site(&raw_config(&[], &variables, "")).unwrap();
-    assert_eq!((found.data_dir.as_str(), found.store), ("/d", StoreUrl::None));
-    assert!(site(&raw_config(&[], &[("E2D_SNAPSHOT_URL", "s3://b/")], "")).is_err());
+    let found = parse_site(&raw_config(&[], &variables, "")).unwrap();
+    assert_eq!((found.data_dir.as_str(), found.store), ("/d", Location::None));
+    assert!(parse_site(&raw_config(&[], &[("E2D_SNAPSHOT_URL", "s3://b/")], "")).is_err());
 }
 
 #[test]
@@ -357,7 +357,7 @@ fn go_e2d_image_environment_is_accepted() {
     let config = resolve(&input).unwrap();
     assert!(parse(&input).unwrap().warnings().is_empty());
     assert_eq!(config.snapshots.interval, Duration::from_mins(30));
-    assert_eq!(config.site.store, StoreUrl::Folder("/mnt/backups/cluster".into()));
+    assert_eq!(config.site.store, Location::Directory("/mnt/backups/cluster".into()));
 }
 
 /// Go e2d's AWS flags become the credentials of the backup store.
@@ -386,6 +386,7 @@ fn defaults_and_examples_are_valid() {
             let companions: &[(&str, &str)] = match key.section {
                 Section::Security if key.name != "insecure" => &KEYS,
                 _ if key.name == "snapshot-encryption" => &[("snapshot-key-file", "k")],
+                _ if key.name == "snapshot-upload-limit" => &[("snapshot-url", "s3://backups/")],
                 _ if key.name.starts_with("restore-") => &[("restore-from", "s3://source/")],
                 _ if key.name.starts_with("snapshot-replica-") => &[
                     ("snapshot-replica-url", "s3://replica/"),
@@ -404,7 +405,7 @@ fn defaults_and_examples_are_valid() {
                 raw_config(&others, &[(variable.as_str(), text)], ""),
                 raw_config(&others, &[], &file),
             ] {
-                let outcome = parse(&input).and_then(|draft| draft.resolve_host(route));
+                let outcome = parse(&input).and_then(|draft| draft.with_host(route));
                 assert!(outcome.is_ok(), "{} = {text}: {:?}", key.name, outcome.unwrap_err().problems);
             }
         }
@@ -481,7 +482,7 @@ proptest! {
         }
         let raw = RawConfig::new(flags, variables).with_file(ConfigFile::new("e2d.toml", file));
         let _ = site(&raw);
-        match parse(&raw).and_then(|draft| draft.resolve_host(|| Ok("10.0.0.7".parse().unwrap()))) {
+        match parse(&raw).and_then(|draft| draft.with_host(|| Ok("10.0.0.7".parse().unwrap()))) {
             Ok(_) => {}
             Err(refused) => {
                 prop_assert!(!refused.problems.is_empty());
@@ -508,7 +509,7 @@ proptest! {
         flags.extend(insecure.then_some(("insecure", "true")));
         flags.extend(keys.then_some(KEYS).into_iter().flatten());
         let parsed = parse(&raw_config(&flags, &variables, &lines.concat()));
-        if let Ok(config) = parsed.and_then(|draft| draft.resolve_host(|| Ok("10.0.0.7".parse().unwrap()))) {
+        if let Ok(config) = parsed.and_then(|draft| draft.with_host(|| Ok("10.0.0.7".parse().unwrap()))) {
             let network = &config.network;
             let protected = [network.client(), network.peer(), network.gossip(), network.admin()];
             let reachable = |address: &std::net::SocketAddr| !address.ip().is_loopback();

@@ -3,7 +3,7 @@
 //! Nothing is created, read or locked until then, because the mount would hide it.
 
 use crate::code::Code;
-use crate::config::Site;
+use crate::config::SiteConfig;
 use camino::Utf8Path;
 use e2d_etcd::datadir::disk::Disk;
 use std::fs;
@@ -13,7 +13,7 @@ use std::time::Duration;
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Waits until the disk is mounted. Returns immediately without `--data-disk`.
-pub(crate) async fn wait(site: &Site) {
+pub(crate) async fn wait(site: &SiteConfig) {
     let mut logged = String::new();
     while let Err(missing) = check(site) {
         if missing != logged {
@@ -39,7 +39,7 @@ fn notify_systemd(state: &str) {
 
 /// Checks that the marker file exists, or that the data directory is on the configured device. The device node itself
 /// need not be visible. The error describes what is missing.
-pub(crate) fn check(site: &Site) -> Result<(), String> {
+pub(crate) fn check(site: &SiteConfig) -> Result<(), String> {
     let Some(marker) = &site.data_disk else { return Ok(()) };
     match fs::metadata(marker) {
         Ok(metadata) if !metadata.file_type().is_block_device() => return Ok(()),
@@ -57,18 +57,19 @@ pub(crate) fn check(site: &Site) -> Result<(), String> {
 mod tests {
     use super::*;
     use crate::config::BackupKeys;
-    use crate::config::store::StoreUrl;
+    use crate::config::store::Location;
     use camino::Utf8PathBuf;
     use e2d_aws::AwsOptions;
 
-    fn site(data_disk: Option<&str>) -> Site {
+    fn site(data_disk: Option<&str>) -> SiteConfig {
         let data_dir = Utf8PathBuf::from("/proc/self/none/data");
-        Site {
+        SiteConfig {
             sse: None,
+            upload_limit: None,
             keep: e2d_core::protocol::retention::Rules::default(),
             data_dir,
             data_disk: data_disk.map(Utf8PathBuf::from),
-            store: StoreUrl::None,
+            store: Location::None,
             aws: AwsOptions::default(),
             archive_keys: BackupKeys::default(),
             ca_key: None,

@@ -26,7 +26,7 @@ pub(crate) async fn run(
             Box::pin(etcd(&mut checks, config, &primary)).await;
         }
         if let Some(replica) = &config.replica {
-            Box::pin(secondary::check_replica(&mut checks, site, primary, replica)).await;
+            Box::pin(secondary::check_replica(&mut checks, site, primary, replica, config.snapshots.lifecycle)).await;
         }
     }
     Box::pin(restorable::run(&mut checks, site, config.replica.as_ref(), status.as_ref().ok())).await;

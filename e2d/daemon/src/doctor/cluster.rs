@@ -3,10 +3,12 @@
 use super::Checks;
 use super::host::is_listening;
 use crate::admin::AdminCallError;
-use crate::config::Config;
+use crate::code::Code;
+use crate::config::RunConfig;
 use crate::disk::files::{self, StateFiles};
 use crate::proto::{Health, StatusReply};
 use crate::status::{fix, health};
+use e2d_core::base::code::Code as CoreCode;
 use e2d_core::base::quorum;
 use e2d_core::state::lineage::StoredMember;
 use e2d_etcd::launch::Url;
@@ -18,7 +20,7 @@ use std::io::ErrorKind;
 const NAME: &str = "cluster";
 const START: &str = "start e2d on this node, for example with `systemctl start e2d`";
 
-pub(super) async fn run(checks: &mut Checks, config: &Config, status: &Result<StatusReply, AdminCallError>) {
+pub(super) async fn run(checks: &mut Checks, config: &RunConfig, status: &Result<StatusReply, AdminCallError>) {
     match status {
         Ok(reply) => running(checks, NAME, reply),
         Err(AdminCallError::Down { source, .. }) if source.kind() == ErrorKind::PermissionDenied => {
@@ -35,6 +37,14 @@ pub(super) async fn run(checks: &mut Checks, config: &Config, status: &Result<St
     }
 }
 
+/// Returns whether the daemon fails to use a store that the other checks, with this command's credentials, may reach.
+fn lacks_access(reply: &StatusReply) -> bool {
+    let is_denied = reply.store.as_ref().is_some_and(|store| store.reason == CoreCode::StoreAccessDenied.to_string());
+    let failures = [e2d_agent::Code::WriterLeaseFailed.to_string(), Code::ReplicaFailed.to_string()];
+
+    is_denied || reply.degraded.iter().any(|condition| failures.contains(&condition.reason))
+}
+
 pub(super) fn running(checks: &mut Checks, name: &str, reply: &StatusReply) {
     let Health { state, reason, message, next } = health::assess(reply, Timestamp::now());
     if state == health::HEALTHY {
@@ -47,7 +57,11 @@ pub(super) fn running(checks: &mut Checks, name: &str, reply: &StatusReply) {
         _ if next.is_empty() || next.starts_with("e2d doctor") => "see `e2d status`".to_owned(),
         _ => format!("see `e2d status`; next: {next}"),
     };
-    if state == health::DEGRADED {
+    if state == health::DEGRADED && lacks_access(reply) {
+        let fix = "fix the checks above; if they pass, check the daemon's own credentials, which may differ from this \
+            command's";
+        checks.fail(name, detail, fix);
+    } else if state == health::DEGRADED {
         checks.warn(name, detail, &fix);
     } else {
         checks.fail(name, detail, &fix);
@@ -58,7 +72,7 @@ pub(super) fn running(checks: &mut Checks, name: &str, reply: &StatusReply) {
 ///
 /// Passes if this node has not joined a cluster. Otherwise it probes the peer ports of the voters saved on disk, and
 /// reports a warning if a quorum of them runs etcd, or a failure if not.
-async fn stopped(checks: &mut Checks, config: &Config) {
+async fn stopped(checks: &mut Checks, config: &RunConfig) {
     let data_dir = &config.site.data_dir;
     let StateFiles { state, recall, .. } = match files::load(&datadir::state_dir(data_dir)) {
         Ok(files) => files,

@@ -1,7 +1,7 @@
 //! Checks of IMDS, peer discovery, lifecycle hooks and their IAM permissions.
 
 use super::{Checks, grant};
-use crate::config::Config;
+use crate::config::RunConfig;
 use crate::config::discovery::{Discovery, Hooks};
 use crate::ec2::Session;
 use e2d_ec2::{Client, Error, GroupMembership, Identity, Transition};
@@ -15,7 +15,7 @@ const NO_HOOK: &str = "doctor-permission-probe";
 /// permission is tested by making the call.
 ///
 /// Returns the gossip addresses of the discovered instances; none if discovery is not configured or fails.
-pub(super) async fn run(checks: &mut Checks, config: &Config) -> Vec<SocketAddr> {
+pub(super) async fn run(checks: &mut Checks, config: &RunConfig) -> Vec<SocketAddr> {
     let Some(method) = config.cluster.discovery() else { return vec![] };
     let session = Session::new(&config.site.aws);
 
@@ -89,7 +89,7 @@ fn fix(error: &Error) -> String {
 
 /// Runs peer discovery once, and records as a check whether it finds enough instances for the cluster. Returns the
 /// gossip addresses of those that it found, even if the check does not pass.
-async fn discovery(checks: &mut Checks, session: &Session, method: &Discovery, config: &Config) -> Vec<SocketAddr> {
+async fn discovery(checks: &mut Checks, session: &Session, method: &Discovery, config: &RunConfig) -> Vec<SocketAddr> {
     let discovered = match session.discover(method).await {
         Ok(discovered) => discovered,
         Err(error) => {

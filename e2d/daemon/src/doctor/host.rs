@@ -3,7 +3,7 @@
 use super::Checks;
 use crate::code::Code;
 use crate::config::address::SeedHost;
-use crate::config::{Config, etcd_path};
+use crate::config::{RunConfig, etcd_path};
 use crate::key_files::{Certificates, keyring};
 use crate::proto::StatusReply;
 use crate::status::certificates;
@@ -23,7 +23,7 @@ const FSYNC_P99: Duration = Duration::from_millis(10);
 const FSYNC_SAMPLES: usize = 200;
 const TIMEOUT: Duration = Duration::from_secs(3);
 
-pub(super) async fn etcd(checks: &mut Checks, config: &Config) {
+pub(super) async fn etcd(checks: &mut Checks, config: &RunConfig) {
     let path = etcd_path::search_path();
     let installed = Installed::find(config.site.etcd_bin_dir.as_deref(), &path).await;
     let found =
@@ -36,7 +36,7 @@ pub(super) async fn etcd(checks: &mut Checks, config: &Config) {
 }
 
 /// Loads the keys. Returns the certificates if they load, to be checked further once the peers are known.
-pub(super) fn keys(checks: &mut Checks, config: &Config) -> Option<Certificates> {
+pub(super) fn keys(checks: &mut Checks, config: &RunConfig) -> Option<Certificates> {
     let network = &config.network;
     let Some(keys) = network.security().keys() else {
         if !network.host().is_loopback() {
@@ -63,7 +63,7 @@ pub(super) fn keys(checks: &mut Checks, config: &Config) -> Option<Certificates>
 /// Records one result, for the first kind of problem found. `status` is the local daemon's, if it is running.
 pub(super) fn certificates(
     checks: &mut Checks,
-    config: &Config,
+    config: &RunConfig,
     loaded: &Certificates,
     mut peers: Vec<SocketAddr>,
     status: Option<&StatusReply>,
@@ -136,7 +136,7 @@ fn fsync_p99(directory: &Utf8Path) -> io::Result<Duration> {
 ///
 /// No answer suggests a firewall, and fails the check. A refused connection is only a warning, because the host is
 /// reachable.
-pub(super) async fn peers(checks: &mut Checks, config: &Config, discovered: Vec<SocketAddr>) -> Vec<SocketAddr> {
+pub(super) async fn peers(checks: &mut Checks, config: &RunConfig, discovered: Vec<SocketAddr>) -> Vec<SocketAddr> {
     let network = &config.network;
     let mut peers = BTreeSet::from_iter(discovered);
     for seed in config.cluster.seeds() {

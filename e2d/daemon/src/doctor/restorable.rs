@@ -1,7 +1,7 @@
 //! Checks what a restore from a store would get, and compares that with what the daemon reports.
 
 use super::Checks;
-use crate::config::{Replica, Site, StoreAccess};
+use crate::config::{Replica, SiteConfig, StoreAccess};
 use crate::proto::StatusReply;
 use crate::store;
 use e2d_backup::catalogue::{self, ListedSnapshot};
@@ -44,7 +44,12 @@ impl StoreAudit {
 }
 
 /// `status` must be from before this call, so that the stores should have all that it reports.
-pub(super) async fn run(checks: &mut Checks, site: &Site, replica: Option<&Replica>, status: Option<&StatusReply>) {
+pub(super) async fn run(
+    checks: &mut Checks,
+    site: &SiteConfig,
+    replica: Option<&Replica>,
+    status: Option<&StatusReply>,
+) {
     // The replica is read first, so that the primary store should have all that it has.
     let replica = match replica {
         Some(replica) => read(&replica.access).await,

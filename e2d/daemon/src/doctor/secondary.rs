@@ -1,9 +1,8 @@
 //! Checks of the backup replica, and of the store of `--restore-from`.
 
-use super::store::{backup_keys, bucket, directory};
+use super::store::{backup_keys, check_access};
 use super::{Check, Checks, Status};
-use crate::config::store::StoreUrl;
-use crate::config::{Config, Replica, RestoreFrom, Site};
+use crate::config::{Replica, RestoreFrom, RunConfig, SiteConfig};
 use crate::restore_from::origin;
 use crate::{restore_from, store};
 use e2d_backup::lineage;
@@ -17,7 +16,7 @@ use jiff::Timestamp;
 const REPLICA_FIX: &str = "check --snapshot-replica-url, and the replica's master key and credentials";
 const OTHER_SOURCE_FIX: &str = "on a copy of the store, set --snapshot-replica-url none; if the store has moved for good, run `e2d snapshot copy --move-primary`";
 
-pub(super) async fn run(checks: &mut Checks, config: &Config) {
+pub(super) async fn run(checks: &mut Checks, config: &RunConfig) {
     let site = &config.site;
     // The checks of the primary store report why it cannot be opened.
     let Ok(primary) = store::open_secondary(&site.store_access()) else { return };
@@ -36,30 +35,30 @@ pub(super) async fn run(checks: &mut Checks, config: &Config) {
         }
     }
     if let Some(replica) = &config.cluster.replica {
-        check_replica(checks, site, primary, replica).await;
+        check_replica(checks, site, primary, replica, config.snapshots.lifecycle).await;
     }
 }
 
-pub(super) async fn check_replica(checks: &mut Checks, site: &Site, primary: KeyedStore, replica: &Replica) {
-    checks.0.extend(access(site, replica).await.0.into_iter().map(for_replica));
-    contents(checks, site, primary, replica).await;
-}
+pub(super) async fn check_replica(
+    checks: &mut Checks,
+    site: &SiteConfig,
+    primary: KeyedStore,
+    replica: &Replica,
+    lifecycle: Option<RuleMode>,
+) {
+    // These are the primary store's checks, under other names.
+    let mut of_access = Checks::default();
+    backup_keys(&mut of_access, &replica.access, REPLICA_FIX).await;
+    check_access(&mut of_access, site, &replica.access, lifecycle.map(|_| RuleMode::Check)).await;
+    checks.0.extend(of_access.0.into_iter().map(for_replica));
 
-/// Runs the primary store's checks on the replica.
-async fn access(site: &Site, Replica { access, .. }: &Replica) -> Checks {
-    let mut checks = Checks::default();
-    backup_keys(&mut checks, access, REPLICA_FIX).await;
-    match &access.url {
-        StoreUrl::Folder(path) => directory(&mut checks, site, path),
-        StoreUrl::Bucket(name) => bucket(&mut checks, &store::bucket(access, name), RuleMode::Check).await,
-        StoreUrl::None => false,
-    };
-    checks
+    contents(checks, site, primary, replica).await;
 }
 
 fn for_replica(check: Check) -> Check {
     let name = format!("replica {}", check.name.trim_start_matches("backup "));
-    if check.name == "s3:DeleteObject" && check.status == Status::Fail {
+    let is_delete = matches!(check.name.as_str(), "s3:DeleteObject" | "delete objects");
+    if is_delete && check.status == Status::Fail {
         return Check {
             name,
             status: Status::Ok,
@@ -70,7 +69,7 @@ fn for_replica(check: Check) -> Check {
     Check { name, fix: check.fix.map(|fix| fix.replace("--snapshot-url", "--snapshot-replica-url")), ..check }
 }
 
-async fn contents(checks: &mut Checks, site: &Site, primary: KeyedStore, settings: &Replica) {
+async fn contents(checks: &mut Checks, site: &SiteConfig, primary: KeyedStore, settings: &Replica) {
     let Ok(replica) = store::open_secondary(&settings.access) else { return };
     let route = Route::new(primary, replica, settings.keep.clone(), site.data_dir.clone());
     match Copier::new(route.clone(), NodeId(0)).plan(Timestamp::now()).await {

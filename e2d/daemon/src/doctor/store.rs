@@ -1,32 +1,33 @@
 //! Checks of the backup store and the backup master keys.
 
 use super::{Checks, grant};
-use crate::config::store::StoreUrl;
-use crate::config::{Site, StoreAccess};
+use crate::config::store::Location;
+use crate::config::{SiteConfig, StoreAccess};
 use crate::store;
 use camino::Utf8Path;
 use e2d_aws::S3Store;
 use e2d_backup::keys::{Keys, MasterKey as _, Secret};
 use e2d_backup::store::{RuleMode, Store as _, StoreError};
 use e2d_backup::{catalogue, lineage};
+use e2d_cloud::{CloudStore, CloudUrl};
 use e2d_support::error::chain;
 
 const NAME: &str = "backup store";
-const CONNECTIVITY_FIX: &str = "check --snapshot-url, the AWS credentials and the network path to the store";
+const LIFECYCLE_RULES: &str = "lifecycle rules";
+const OWN_CHECK: &str = "make sure that no rule deletes or archives the backups";
+const CONNECTIVITY_FIX: &str = "check --snapshot-url, the credentials and the network path to the store";
 const KEY_FIX: &str = "check --snapshot-key-file, --snapshot-passphrase-file and --snapshot-kms-key";
 
 /// Adds the backup store checks of `e2d doctor`: the master keys load, the store is accessible and is not a replica,
 /// and its snapshots can be opened. Of the snapshot problems, only the most severe is reported.
-pub(super) async fn run(checks: &mut Checks, site: &Site, lifecycle: RuleMode) {
+pub(super) async fn run(checks: &mut Checks, site: &SiteConfig, lifecycle: Option<RuleMode>) {
     let keys = backup_keys(checks, &site.store_access(), KEY_FIX).await;
 
-    let is_readable = match &site.store {
-        StoreUrl::None => {
-            return checks.warn(NAME, "not configured, so backups are disabled", "set --snapshot-url");
-        }
-        StoreUrl::Folder(path) => directory(checks, site, path),
-        StoreUrl::Bucket(name) => bucket(checks, &store::bucket(&site.store_access(), name), lifecycle).await,
-    };
+    if site.store == Location::None {
+        return checks.warn(NAME, "not configured, so backups are disabled", "set --snapshot-url");
+    }
+
+    let is_readable = check_access(checks, site, &site.store_access(), lifecycle).await;
     // The remaining checks need both the store and the keys. The checks above have recorded their own failures.
     let (true, Some(keys), Ok(Some(store))) = (is_readable, keys, store::open(site)) else { return };
 
@@ -70,12 +71,27 @@ pub(super) async fn backup_keys(checks: &mut Checks, access: &StoreAccess, fix: 
     keys.ok()
 }
 
-pub(super) fn directory(checks: &mut Checks, site: &Site, path: &Utf8Path) -> bool {
+/// Returns whether the store can be read.
+pub(super) async fn check_access(
+    checks: &mut Checks,
+    site: &SiteConfig,
+    access: &StoreAccess,
+    lifecycle: Option<RuleMode>,
+) -> bool {
+    match &access.url {
+        Location::None => false,
+        Location::Directory(path) => directory(checks, site, path),
+        Location::S3(name) => bucket(checks, &store::bucket(access, name), lifecycle).await,
+        Location::Cloud(url) => cloud(checks, &store::cloud(access, url), url).await,
+    }
+}
+
+fn directory(checks: &mut Checks, site: &SiteConfig, path: &Utf8Path) -> bool {
     if path.starts_with(&site.data_dir) {
         checks.warn(
             NAME,
             format!("{path} is inside the data directory, so a disk failure also destroys the backups"),
-            "set --snapshot-url to S3 or another disk",
+            "set --snapshot-url to a bucket or another disk",
         );
     } else if let Err(error) = tempfile::tempfile_in(path) {
         checks.fail(
@@ -90,7 +106,7 @@ pub(super) fn directory(checks: &mut Checks, site: &Site, path: &Utf8Path) -> bo
 }
 
 /// Returns whether all object permissions are granted.
-pub(super) async fn bucket(checks: &mut Checks, store: &S3Store, mode: RuleMode) -> bool {
+async fn bucket(checks: &mut Checks, store: &S3Store, mode: Option<RuleMode>) -> bool {
     let permissions = store.check_permissions().await;
     let is_allowed = permissions.iter().all(|(_, result)| result.is_ok());
     for (action, result) in permissions {
@@ -106,19 +122,53 @@ pub(super) async fn bucket(checks: &mut Checks, store: &S3Store, mode: RuleMode)
         let enforced = store.check_conditional_writes().await.map(|()| "enforced");
         checks.result("conditional writes", enforced, "use a server that supports If-Match and If-None-Match on PUT");
     }
-    lifecycle_rules(checks, store, mode).await;
+    match mode {
+        Some(mode) => lifecycle_rules(checks, store, mode).await,
+        None => checks.ok(LIFECYCLE_RULES, format!("not checked, because of --snapshot-lifecycle off; {OWN_CHECK}")),
+    }
+    is_allowed
+}
+
+/// Returns whether all permissions are granted.
+async fn cloud(checks: &mut Checks, store: &CloudStore, url: &CloudUrl) -> bool {
+    let mut is_allowed = true;
+    for (action, result) in store.check_permissions().await {
+        let Err(error) = result else {
+            checks.ok(action, "allowed");
+            continue;
+        };
+
+        let Some(fix) = e2d_cloud::remedy(&error) else {
+            checks.fail(NAME, chain(&error), CONNECTIVITY_FIX);
+            return false;
+        };
+        checks.fail(action, chain(&error), &fix);
+        is_allowed = false;
+    }
+
+    if is_allowed {
+        let enforced = store.check_conditional_writes().await.map(|()| "enforced");
+        checks.result("conditional writes", enforced, "use a server that supports conditional writes");
+    }
+    checks.ok(LIFECYCLE_RULES, format!("not checked in {}; {OWN_CHECK}", url.provider()));
     is_allowed
 }
 
 async fn lifecycle_rules(checks: &mut Checks, store: &S3Store, mode: RuleMode) {
     let report = store.lifecycle_rules(RuleMode::Check).await;
     match report.unreadable {
-        Some(error) => checks.fail("lifecycle rules", error, &grant("s3:GetLifecycleConfiguration")),
-        None if report.dangers.is_empty() => checks.ok("lifecycle rules", "no rule can expire or archive backups"),
+        Some(error) => {
+            let fix = format!(
+                "{}; or check the rules yourself, and set --snapshot-lifecycle off",
+                grant("s3:GetLifecycleConfiguration")
+            );
+            checks.fail(LIFECYCLE_RULES, error, &fix);
+        }
+        None if report.dangers.is_empty() => checks.ok(LIFECYCLE_RULES, "no rule can expire or archive backups"),
         None => {}
     }
     for danger in report.dangers {
-        checks.fail("lifecycle rules", danger, "remove the rule or exclude this prefix; e2d prunes backups itself");
+        checks.fail(LIFECYCLE_RULES, danger, "remove the rule or exclude this prefix; e2d prunes backups itself");
     }
     if mode == RuleMode::Manage {
         let action = "s3:PutLifecycleConfiguration";

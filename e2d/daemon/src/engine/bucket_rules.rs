@@ -13,6 +13,10 @@ const RECHECK_INTERVAL: Duration = Duration::from_mins(1);
 const CHECK_TIMEOUT: Duration = Duration::from_secs(30);
 
 pub(crate) async fn watch(engine: Arc<Engine>) {
+    if engine.snapshots.lifecycle.is_none() {
+        return;
+    }
+
     loop {
         // An unreachable store is reported as such, not as unreadable rules.
         let mut retry = Duration::from_secs(1);
@@ -33,10 +37,12 @@ pub(crate) async fn veto_pause(engine: &Engine) -> Option<String> {
     })
 }
 
-/// Updates the degraded conditions, and returns whether the rules are known to be safe.
+/// Updates the degraded conditions, and returns whether the rules are known to be safe, or are not checked.
 pub(crate) async fn check(engine: &Engine) -> bool {
+    let Some(mode) = engine.snapshots.lifecycle else { return true };
+
     let store = &engine.store;
-    let report = tokio::time::timeout(CHECK_TIMEOUT, store.lifecycle_rules(engine.snapshots.lifecycle)).await;
+    let report = tokio::time::timeout(CHECK_TIMEOUT, store.lifecycle_rules(mode)).await;
     let Ok(report) = report else {
         let message = format!("reading the lifecycle rules of {} timed out", store.describe());
         engine.degraded.set(Code::LifecycleRulesUnreadable, [message]);

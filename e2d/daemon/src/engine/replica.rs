@@ -6,7 +6,7 @@
 mod lag;
 
 use crate::code::Code;
-use crate::config::{Replica, Snapshots};
+use crate::config::{Replica, Schedule};
 use crate::degraded::Degraded;
 use crate::proto;
 use crate::store::{self, KeysError};
@@ -80,7 +80,7 @@ impl Replicator {
     pub(crate) fn open(
         settings: &Replica,
         source: KeyedStore,
-        snapshots: &Snapshots,
+        snapshots: &Schedule,
         scratch: Utf8PathBuf,
     ) -> Result<Arc<Self>, KeysError> {
         let replica = store::open_replica(&settings.access, &scratch)?;

@@ -4,7 +4,7 @@
 //! chooses. Only the rejecting member logs that, so each node also checks its own routes.
 
 use super::Certificates;
-use crate::config::Config;
+use crate::config::RunConfig;
 use e2d_etcd::handshakes::{HandshakeError, HandshakeLog};
 use e2d_pki::Host;
 use std::collections::{BTreeMap, BTreeSet};
@@ -64,7 +64,7 @@ impl Certificates {
     /// certificate.
     pub(crate) fn missing_source_addresses(
         &self,
-        config: &Config,
+        config: &RunConfig,
         peers: impl IntoIterator<Item = SocketAddr>,
     ) -> Vec<String> {
         let identity = self.peer.current();

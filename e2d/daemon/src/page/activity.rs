@@ -1,6 +1,7 @@
 //! Counts the puts and deletes in the backups for the status page's chart. No key or value is kept.
 
-use crate::config::{self, Site};
+use crate::config::SiteConfig;
+use crate::config::store::Location;
 use crate::proto::StatusReply;
 use crate::store;
 use anyhow::{Context as _, Result};
@@ -40,14 +41,19 @@ impl Activity {
     /// Counting reads the backup store, so it runs in a background task, which this starts when a refresh is due. If
     /// the task takes longer than `timeout`, it continues, and this returns the previous result or a "still being read"
     /// error.
-    pub(crate) async fn chart(&mut self, site: &Site, status: &StatusReply, timeout: Duration) -> Option<Changes> {
+    pub(crate) async fn chart(
+        &mut self,
+        site: &SiteConfig,
+        status: &StatusReply,
+        timeout: Duration,
+    ) -> Option<Changes> {
         let store = status.store.as_ref()?;
         let earliest = store.restorable.as_ref()?.earliest_seconds;
 
         let is_due = self.latest.as_ref().is_none_or(|(_, at)| at.elapsed() >= REFRESH_INTERVAL);
         if is_due && self.task.is_none() {
             // The status names the daemon's store, which this command may not have been given.
-            let site = Site { store: config::store::parse(&store.url).ok()?, ..site.clone() };
+            let site = SiteConfig { store: Location::parse(&store.url).ok()?, ..site.clone() };
             // The task takes the counter and hands it back, so that the next refresh can build on its counts.
             let mut counter = std::mem::take(&mut self.counter);
             self.task = Some(AbortOnDropHandle::new(tokio::spawn(async move {
@@ -86,7 +92,7 @@ struct Counter {
 }
 
 impl Counter {
-    async fn update(&mut self, site: &Site, earliest_second: i64) -> Result<()> {
+    async fn update(&mut self, site: &SiteConfig, earliest_second: i64) -> Result<()> {
         let store = store::open(site)?.context("no backup store is configured")?;
         let keys = store::keys(site)?;
         let reader =

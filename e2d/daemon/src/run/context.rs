@@ -3,7 +3,7 @@
 use super::{machine, name};
 use crate::code::Code;
 use crate::config::value::Size;
-use crate::config::{Config, Keys, Security, Site, etcd_path};
+use crate::config::{Keys, RunConfig, Security, SiteConfig, etcd_path};
 use crate::degraded::Degraded;
 use crate::disk::{RESTORED_DATABASE, SCRATCH, foreign_owner, store_dir};
 use crate::drill;
@@ -38,7 +38,7 @@ use tokio::sync::watch;
 
 /// The configuration and resources of one daemon process.
 pub(crate) struct Context {
-    pub(crate) config: Config,
+    pub(crate) config: RunConfig,
     /// The absolute path of the data directory.
     pub(crate) data_dir: Utf8PathBuf,
     /// The state directory: `e2d/` in the data directory.
@@ -78,7 +78,7 @@ impl Context {
     ///
     /// The state directory is created and locked last, so that an invalid configuration leaves the data directory
     /// untouched. The lock is held until the context is dropped.
-    pub(crate) async fn prepare(config: Config) -> Result<Self, Failure> {
+    pub(crate) async fn prepare(config: RunConfig) -> Result<Self, Failure> {
         let (binaries, restore_unavailable) = find_binaries(&config.site).await?;
         binaries.last_checked().check_arguments(&config.etcd.extra).await.map_err(|error| {
             permanent_failure(
@@ -219,7 +219,7 @@ impl Context {
 
 /// Loads the replica's master keys. Sends no request.
 fn replicator(
-    config: &Config,
+    config: &RunConfig,
     store: Option<&Arc<dyn Store>>,
     keys: &e2d_backup::keys::Keys,
     data_dir: &Utf8Path,
@@ -244,7 +244,7 @@ fn load_certificates(keys: &Keys, client_ip: IpAddr, peer_ip: IpAddr, is_new: bo
 
 /// Validates the etcd credentials, and creates the session for the local etcd.
 fn etcd_session(
-    config: &Config,
+    config: &RunConfig,
     certificates: Option<&Certificates>,
     data_dir: &Utf8Path,
 ) -> Result<Option<Arc<Session>>, Box<dyn Error + Send + Sync>> {
@@ -304,7 +304,7 @@ fn io_failure(source: &io::Error, error: Box<dyn Error + Send + Sync>) -> Failur
 ///
 /// A node can run without the restore tools. If they are permanently unusable, the second value is a message for the
 /// node's status.
-async fn find_binaries(site: &Site) -> Result<(Alternatives, Option<String>), Failure> {
+async fn find_binaries(site: &SiteConfig) -> Result<(Alternatives, Option<String>), Failure> {
     let path = etcd_path::search_path();
     let found = Alternatives::find(site.etcd_bin_dir.as_deref(), &site.etcd_versions_dir, &path).await;
     let binaries = found.map_err(|error| {
@@ -367,7 +367,7 @@ fn is_reserved(inside: &Utf8Path) -> bool {
     }
 }
 
-fn local_node(config: &Config, data_dir: &Utf8Path) -> LocalNode {
+fn local_node(config: &RunConfig, data_dir: &Utf8Path) -> LocalNode {
     let scheme = if matches!(config.network.security(), Security::Keys(_)) { "https" } else { "http" };
     LocalNode {
         label: name::resolve(config.label.as_ref(), &datadir::state_dir(data_dir)),
@@ -382,7 +382,7 @@ fn local_node(config: &Config, data_dir: &Utf8Path) -> LocalNode {
     }
 }
 
-fn policy(config: &Config, has_store: bool) -> Policy {
+fn policy(config: &RunConfig, has_store: bool) -> Policy {
     Policy {
         size: match config.cluster.size() {
             Size::One => 1,

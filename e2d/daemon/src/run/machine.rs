@@ -4,7 +4,7 @@
 //! Single nodes without one therefore share a placeholder, like VMs from one template. They report no kernel boot ID,
 //! which all containers on a host share, so only a recorded shutdown lets them restore without a challenge.
 
-use crate::config::Config;
+use crate::config::RunConfig;
 use crate::config::value::Size;
 use e2d_core::state::node_details::Fingerprint;
 
@@ -15,11 +15,11 @@ const KERNEL_BOOT_ID: &str = "/proc/sys/kernel/random/boot_id";
 const PLACEHOLDER: &str = "none";
 
 /// Returns the machine ID to report, which is empty if it is unknown.
-pub(super) fn id(config: &Config) -> String {
+pub(super) fn id(config: &RunConfig) -> String {
     read_id(MACHINE_ID).unwrap_or_else(|| fallback_id(config).to_owned())
 }
 
-fn fallback_id(config: &Config) -> &'static str {
+fn fallback_id(config: &RunConfig) -> &'static str {
     let is_single_loopback_node = config.cluster.size() == Size::One && config.network.peer().ip().is_loopback();
 
     // A matching instance ID skips the challenge, and all containers on an instance share that too.
@@ -50,7 +50,7 @@ mod tests {
     fn fallback_with(flags: &[(&str, &str)]) -> &'static str {
         let flags = flags.iter().map(|(name, value)| ((*name).to_owned(), (*value).into()));
         let draft = config::parse(&RawConfig::new(flags, [])).unwrap();
-        fallback_id(&draft.resolve_host(|| Ok([10, 0, 0, 1].into())).unwrap())
+        fallback_id(&draft.with_host(|| Ok([10, 0, 0, 1].into())).unwrap())
     }
 
     #[test]

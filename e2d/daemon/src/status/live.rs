@@ -7,7 +7,7 @@ use super::remedy::{self, Row};
 use super::waits::explain;
 use super::{backups, fix, full_disk, health};
 use crate::code::Code as Run;
-use crate::config::{Config, Security};
+use crate::config::{RunConfig, Security};
 use crate::metrics::{self, PublishedState, Stats};
 use crate::proto::{
     Certificate, ClientFiles, Condition, Database, Failure, Hold, Member, Peer, Recovery, StatusReply, Store,
@@ -29,7 +29,7 @@ use std::collections::BTreeSet;
 /// The parts of the status that are not in the core's world.
 pub(crate) struct Daemon<'a> {
     /// `None` in an agent.
-    pub(crate) config: Option<&'a Config>,
+    pub(crate) config: Option<&'a RunConfig>,
     pub(crate) etcd_version: String,
     pub(crate) store_url: Option<String>,
     pub(crate) replica: Option<crate::proto::Replica>,
@@ -236,7 +236,7 @@ fn alarms(world: &World) -> Vec<String> {
 }
 
 /// Returns the TLS files for a local etcd client. The server certificate also allows client authentication.
-fn client_files(config: &Config) -> Option<ClientFiles> {
+fn client_files(config: &RunConfig) -> Option<ClientFiles> {
     let Security::Keys(keys) = config.network.security() else { return None };
     let absolute = |path: &Utf8Path| camino::absolute_utf8(path).unwrap_or_else(|_| path.to_owned()).to_string();
     Some(ClientFiles {

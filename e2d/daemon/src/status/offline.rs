@@ -6,8 +6,8 @@ use super::code::Code;
 use super::convert::{self, condition};
 use super::{backups, disk};
 use crate::code::Code as Run;
-use crate::config::Site;
-use crate::config::store::StoreUrl;
+use crate::config::SiteConfig;
+use crate::config::store::Location;
 use crate::disk::files::{self, StateFiles};
 use crate::disk::{inspect, mount};
 use crate::proto::{AGENT_PHASE, StatusReply, Store};
@@ -38,15 +38,19 @@ const UNKNOWN: &str = "unknown";
 ///
 /// Returns the status and a label for the source of its member list. Returns `None` if there is no data directory,
 /// unless an unmounted data disk explains that.
-pub(crate) async fn collect(site: &Site, is_store_known: bool, cause: Code) -> Option<(StatusReply, &'static str)> {
+pub(crate) async fn collect(
+    site: &SiteConfig,
+    is_store_known: bool,
+    cause: Code,
+) -> Option<(StatusReply, &'static str)> {
     let data_dir = camino::absolute_utf8(&site.data_dir).ok()?;
     let unmounted = mount::check(site).err();
     if !data_dir.exists() && unmounted.is_none() {
         return None;
     }
 
-    let url = if is_store_known { site.store.clone() } else { StoreUrl::None };
-    let (store, stored_lineage) = read_store(&Site { store: url.clone(), ..site.clone() }).await.unzip();
+    let url = if is_store_known { site.store.clone() } else { Location::None };
+    let (store, stored_lineage) = read_store(&SiteConfig { store: url.clone(), ..site.clone() }).await.unzip();
     let mut reply = tokio::task::spawn_blocking(move || read_disk(&data_dir, &url)).await.ok()?;
 
     let stored_lineage = stored_lineage.flatten();
@@ -84,7 +88,7 @@ pub(crate) async fn collect(site: &Site, is_store_known: bool, cause: Code) -> O
 
 /// Builds the part of the status that the data directory reveals while the daemon is down. Errors do not fail it: they
 /// are listed in `waiting`.
-fn read_disk(data_dir: &Utf8Path, store: &StoreUrl) -> StatusReply {
+fn read_disk(data_dir: &Utf8Path, store: &Location) -> StatusReply {
     // etcd can outlive the daemon, so look for a process that uses the data directory.
     let (etcd, problem) = match child::user_of(data_dir) {
         Ok(None) => ("stopped", None),
@@ -133,7 +137,7 @@ fn read_disk(data_dir: &Utf8Path, store: &StoreUrl) -> StatusReply {
     }
 }
 
-fn describe_data(data_dir: &Utf8Path, store: &StoreUrl) -> String {
+fn describe_data(data_dir: &Utf8Path, store: &Location) -> String {
     match inspect(data_dir, store) {
         Ok(Contents::Absent | Contents::Empty) => "no etcd data".to_owned(),
         Ok(Contents::Member(data)) => {
@@ -159,7 +163,7 @@ fn describe_data(data_dir: &Utf8Path, store: &StoreUrl) -> String {
 ///
 /// Returns `None` if no store is configured or it cannot be opened. A read error or a timeout is reported in the
 /// summary.
-async fn read_store(site: &Site) -> Option<(Store, Option<Lineage>)> {
+async fn read_store(site: &SiteConfig) -> Option<(Store, Option<Lineage>)> {
     let store = crate::store::open(site).ok()??;
     let keys = crate::store::keys(site).unwrap_or_default();
 

@@ -24,6 +24,13 @@ fn the_policy_grants_only_what_the_configuration_uses() {
 }
 
 #[test]
+fn without_the_lifecycle_check_the_policy_cannot_read_rules() {
+    let all = statements("--snapshot-url s3://backups/ --snapshot-replica-url s3://copies/ --snapshot-lifecycle off");
+
+    assert_eq!([&all[1]["Action"], &all[3]["Action"]], [&json!(["s3:ListBucket"]); 2]);
+}
+
+#[test]
 fn group_names_are_not_wildcards() {
     let hooks = &statements("--peer-discovery aws-autoscaling-group:a*${b} --partition aws-cn")[1];
     let arn = "arn:aws-cn:autoscaling:*:*:autoScalingGroup:*:autoScalingGroupName/a${*}${$}{b}";

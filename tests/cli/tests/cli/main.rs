@@ -4,6 +4,7 @@
 mod aws;
 mod backups;
 mod certificates;
+mod clouds;
 mod conventions;
 mod env;
 mod generated;

@@ -4,13 +4,13 @@ use super::settings;
 use crate::agent_store;
 use crate::cli::exit::Failure;
 use crate::cli::{RunArgs, print_warnings, rpc};
-use crate::config::{self, InvalidConfigError, RawConfig, Site, keys};
+use crate::config::{self, InvalidConfigError, RawConfig, SiteConfig, keys};
 use crate::doctor::{self, Check};
 
 /// Runs the agent's checks. Returns `None` if the settings are for `e2d run`.
 pub(super) async fn check(args: &RunArgs) -> Result<Option<Vec<Check>>, Failure> {
     let mut given = args.raw_config(false, std::env::vars_os()).read_file().map_err(InvalidConfigError::from)?;
-    let Ok(site) = config::site(&given) else { return Ok(None) };
+    let Ok(site) = config::parse_site(&given) else { return Ok(None) };
 
     let has_agent_settings = given.sets_any(keys::agent::own());
     if !is_agent(&given, &site, has_agent_settings).await {
@@ -34,7 +34,7 @@ pub(super) async fn check(args: &RunArgs) -> Result<Option<Vec<Check>>, Failure>
 }
 
 /// The data directory decides, then the settings, and then the store.
-async fn is_agent(given: &RawConfig, site: &Site, has_agent_settings: bool) -> bool {
+async fn is_agent(given: &RawConfig, site: &SiteConfig, has_agent_settings: bool) -> bool {
     if agent_store::is_data_dir(&site.data_dir) {
         return true;
     }

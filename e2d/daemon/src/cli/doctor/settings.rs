@@ -2,8 +2,8 @@
 //!
 //! The daemon reports only their URLs. Master keys and credentials always come from the command's own settings.
 
-use crate::config::store::{self, StoreUrl};
-use crate::config::{AgentConfig, Config, Replica};
+use crate::config::store::Location;
+use crate::config::{AgentConfig, Replica, RunConfig};
 use crate::doctor::{Check, Status};
 use crate::proto::StatusReply;
 use camino::Utf8Path;
@@ -14,7 +14,7 @@ const FIX: &str = "run `e2d doctor` with the daemon's --config, flags and enviro
     restart the daemon";
 
 /// Points `config` at the daemon's backup store unless it names one, and returns a warning for each difference.
-pub(super) fn align(config: &mut Config, is_store_named: bool, daemon: Option<&StatusReply>) -> Vec<Check> {
+pub(super) fn align(config: &mut RunConfig, is_store_named: bool, daemon: Option<&StatusReply>) -> Vec<Check> {
     let Some(daemon) = daemon else {
         let has_run = config.site.data_dir.join("member").exists();
         if has_run && !is_store_named {
@@ -39,20 +39,20 @@ pub(super) fn compare_agent(config: &AgentConfig, agent: &StatusReply) -> Vec<Ch
     let replica_url = primary.replica.as_ref().map_or(NO_STORE, |replica| &replica.url);
 
     let mut checks = Vec::new();
-    if !store::parse(&primary.url).is_ok_and(|url| is_same(&url, &config.site.store)) {
+    if !Location::parse(&primary.url).is_ok_and(|url| is_same(&url, &config.site.store)) {
         checks.push(warning("store settings", difference("backup store", &primary.url, &config.site.store)));
     }
     checks.extend(compare_replica(config.replica.as_ref(), replica_url));
     checks
 }
 
-fn align_primary(config: &mut Config, is_store_named: bool, daemon_url: &str) -> Option<Check> {
-    let detail = match store::parse(daemon_url) {
+fn align_primary(config: &mut RunConfig, is_store_named: bool, daemon_url: &str) -> Option<Check> {
+    let detail = match Location::parse(daemon_url) {
         Ok(url) if is_same(&url, &config.site.store) => return None,
         Ok(url) if !is_store_named => {
             config.site.store = url;
             // The daemon may not be meant to manage this bucket's rules, so do not try to write them.
-            config.snapshots.lifecycle = RuleMode::Check;
+            config.snapshots.lifecycle = config.snapshots.lifecycle.map(|_| RuleMode::Check);
             format!(
                 "no backup store is set, so the daemon's is checked: {daemon_url}; the daemon's master keys, \
                  credentials and other settings may differ too"
@@ -65,21 +65,15 @@ fn align_primary(config: &mut Config, is_store_named: bool, daemon_url: &str) ->
 }
 
 fn compare_replica(replica: Option<&Replica>, daemon_url: &str) -> Option<Check> {
-    let configured = replica.map_or(&StoreUrl::None, |replica| &replica.access.url);
-    if store::parse(daemon_url).is_ok_and(|url| is_same(&url, configured)) {
+    let configured = replica.map_or(&Location::None, |replica| &replica.access.url);
+    if Location::parse(daemon_url).is_ok_and(|url| is_same(&url, configured)) {
         return None;
     }
 
     Some(warning("replica settings", difference("replica", daemon_url, configured)))
 }
 
-fn difference(role: &str, daemon_url: &str, configured: &StoreUrl) -> String {
-    let configured = match configured {
-        StoreUrl::None => NO_STORE.to_owned(),
-        StoreUrl::Folder(path) => format!("file://{path}/"),
-        StoreUrl::Bucket(bucket) => bucket.to_string(),
-    };
-
+fn difference(role: &str, daemon_url: &str, configured: &Location) -> String {
     if daemon_url == NO_STORE {
         format!("the daemon has no {role}, but these settings have {configured}")
     } else {
@@ -87,14 +81,14 @@ fn difference(role: &str, daemon_url: &str, configured: &StoreUrl) -> String {
     }
 }
 
-fn is_same(one: &StoreUrl, other: &StoreUrl) -> bool {
+fn is_same(one: &Location, other: &Location) -> bool {
     let resolve = |path: &Utf8Path| {
         let resolved = path.canonicalize_utf8().or_else(|_| camino::absolute_utf8(path));
         resolved.unwrap_or_else(|_| path.to_owned())
     };
 
     match (one, other) {
-        (StoreUrl::Folder(one), StoreUrl::Folder(other)) => resolve(one) == resolve(other),
+        (Location::Directory(one), Location::Directory(other)) => resolve(one) == resolve(other),
         _ => one == other,
     }
 }

@@ -6,7 +6,7 @@ use super::select::{RevisionFlag, Time};
 use crate::agent_store::scope::Wanted;
 use crate::cli::exit::Failure;
 use crate::cli::output::note;
-use crate::config::Site;
+use crate::config::SiteConfig;
 use clap::Args;
 use e2d_history::History;
 use e2d_history::key::escape;
@@ -33,7 +33,7 @@ pub(super) struct DiffArgs {
 impl DiffArgs {
     /// Runs `e2d keys diff`: prints the keys under a prefix that were added, changed or deleted between two points in
     /// time. Both states are read from the backups.
-    pub(super) async fn run(&self, args: &KeysArgs, site: &Site, history: &mut History) -> Result<(), Failure> {
+    pub(super) async fn run(&self, args: &KeysArgs, site: &SiteConfig, history: &mut History) -> Result<(), Failure> {
         let is_prefix = true;
         let range = args.range(&self.prefix, is_prefix)?;
 

@@ -4,7 +4,7 @@ use crate::admin;
 use crate::cli::code::RunCode;
 use crate::cli::exit::{Exit, Failure};
 use crate::cli::rpc;
-use crate::config::Site;
+use crate::config::SiteConfig;
 use crate::proto::keys_client::KeysClient;
 use crate::proto::{
     CheckLeaseRequest, KeyAccess, KeyWrite, ReadKeysReply, ReadKeysRequest, StoredKey, WriteKeysRequest,
@@ -34,7 +34,7 @@ pub(super) struct Live {
 
 impl Live {
     /// `cluster` is etcd's cluster ID, from the daemon's status.
-    pub(super) async fn connect(socket: &Utf8Path, site: &Site, cluster: String) -> Result<Self, Failure> {
+    pub(super) async fn connect(socket: &Utf8Path, site: &SiteConfig, cluster: String) -> Result<Self, Failure> {
         let passwords = crate::auth::passwords(&site.etcd_auth).map_err(|error| {
             Failure::boxed(Exit::BadConfiguration, error.into(), None).reason(RunCode::AuthCredentialsInvalid)
         })?;

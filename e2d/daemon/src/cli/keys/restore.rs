@@ -15,7 +15,7 @@ use crate::cli::output::{Format, note, print};
 use crate::cli::progress::Progress;
 use crate::cli::rpc;
 use crate::cli::snapshot::EpochFlag;
-use crate::config::Site;
+use crate::config::SiteConfig;
 use crate::proto::StoredKey;
 use clap::Args;
 use e2d_backup::database::Change;
@@ -86,7 +86,7 @@ impl Position {
         format!("--{prefix}revision {}{epoch}", self.revision)
     }
 
-    async fn history(self, site: &Site) -> Result<History, Failure> {
+    async fn history(self, site: &SiteConfig) -> Result<History, Failure> {
         let flag = EpochFlag { epoch: self.epoch.map(EpochRef::Number) };
         Ok(super::open(site, flag, Wanted::Latest).await?.0)
     }
@@ -105,7 +105,7 @@ impl RestoreArgs {
     /// Without `--yes`, prints the plan and the command that applies it. With `--yes`, writes the keys in batches and
     /// prints the command that undoes that. A key that has changed since the plan's revision is skipped as a conflict,
     /// and the command fails after restoring the others.
-    pub(super) async fn run(&self, args: &KeysArgs, site: &Site, history: &mut History) -> Result<(), Failure> {
+    pub(super) async fn run(&self, args: &KeysArgs, site: &SiteConfig, history: &mut History) -> Result<(), Failure> {
         let range = args.range(&self.key, self.prefix)?;
         self.check_not_kubernetes(&range.start)?;
         let (mut live, live_epoch) = connect(args, site, history).await?;
@@ -182,7 +182,7 @@ impl RestoreArgs {
     /// `--force`.
     async fn plan(
         &self,
-        site: &Site,
+        site: &SiteConfig,
         history: &mut History,
         live: &mut Live,
         past: &mut State,
@@ -302,8 +302,8 @@ impl RestoreArgs {
     }
 }
 
-async fn connect(args: &KeysArgs, site: &Site, history: &History) -> Result<(Live, Epoch), Failure> {
-    let socket = args.store.site.socket(site);
+async fn connect(args: &KeysArgs, site: &SiteConfig, history: &History) -> Result<(Live, Epoch), Failure> {
+    let socket = args.store.site.socket_path(site);
     let lineage = rpc::status(&socket).await?.lineage.unwrap_or_default();
     if lineage.id != history.lineage.to_string() {
         let message = format!("the backups belong to lineage {}, and this node does not", history.lineage);
@@ -333,7 +333,7 @@ async fn compare(
     })
 }
 
-async fn wait_for_backup(site: &Site, current: Position) -> Result<(), Failure> {
+async fn wait_for_backup(site: &SiteConfig, current: Position) -> Result<(), Failure> {
     let revision = current.revision;
     let mut progress = Progress::start();
     loop {

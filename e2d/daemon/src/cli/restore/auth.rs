@@ -5,7 +5,7 @@ use crate::cli::code::{CoreCode, RunCode};
 use crate::cli::exit::Failure;
 use crate::cli::output::note;
 use crate::cli::snapshot::{Catalog, scratch_dir, short_id};
-use crate::config::Site;
+use crate::config::SiteConfig;
 use e2d_backup::snapshot::StoredSnapshot;
 use e2d_core::state::auth::AuthVeto;
 
@@ -16,7 +16,7 @@ struct AuthRollbackError(String, AuthVeto);
 /// Checks a snapshot, and warns about auth changes that it lacks. Returns whether the override was needed.
 pub(in crate::cli) async fn check(
     catalog: &Catalog,
-    site: &Site,
+    site: &SiteConfig,
     snapshot: &StoredSnapshot,
     allow: bool,
 ) -> Result<bool, Failure> {

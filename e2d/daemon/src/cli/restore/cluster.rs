@@ -10,7 +10,7 @@ use crate::cli::exit::Failure;
 use crate::cli::output::{note, print};
 use crate::cli::snapshot::Catalog;
 use crate::cli::{cluster_request, rpc};
-use crate::config::Site;
+use crate::config::SiteConfig;
 use crate::proto::end_request::Will;
 use crate::proto::{EndRequest, StatusReply};
 use e2d_core::state::lineage::StoredMember;
@@ -25,7 +25,7 @@ struct NoLineageError {
 ///
 /// Without `--yes`, the request is a dry run: this prints a preview and succeeds. With `--yes`, the daemon records the
 /// request, the nodes carry it out, and this waits until the cluster serves clients again.
-pub(super) async fn restore(args: &RestoreArgs, site: &Site, catalog: &Catalog) -> Result<(), Failure> {
+pub(super) async fn restore(args: &RestoreArgs, site: &SiteConfig, catalog: &Catalog) -> Result<(), Failure> {
     let Some(lineage) = catalog.lineage()? else {
         let hint = "run `e2d status` on a node for the next step, or use `e2d restore --into DIR`";
         return Err(Failure::failed_with_hint(NoLineageError { store: catalog.store.describe() }, hint)
@@ -34,7 +34,7 @@ pub(super) async fn restore(args: &RestoreArgs, site: &Site, catalog: &Catalog) 
 
     let source = args.source(catalog).await?;
     let turns_auth_off = auth::check(catalog, site, &source.listed.archive, args.allow_auth_rollback).await?;
-    let socket = args.store.site.socket(site);
+    let socket = args.store.site.socket_path(site);
     let daemon_status = rpc::status(&socket).await?;
 
     let request = EndRequest {

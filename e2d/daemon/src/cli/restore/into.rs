@@ -13,7 +13,7 @@ use crate::cli::exit::{Exit, Failure};
 use crate::cli::output::print;
 use crate::cli::rpc;
 use crate::cli::snapshot::{Catalog, exit_of, short_id};
-use crate::config::Site;
+use crate::config::SiteConfig;
 use crate::disk::RESTORED_DATABASE;
 use crate::restore::{Backup, Purpose, RestoreBackupError, standalone_launch};
 use camino::{Utf8Path, Utf8PathBuf};
@@ -58,7 +58,7 @@ const DATA_DIR_HINT: &str = "if this node has lost its data, start e2d with an e
 /// * With neither flag, it prints the report and fails, so that a script cannot mistake a preview for a restore.
 pub(super) async fn restore(
     args: &RestoreArgs,
-    site: &Site,
+    site: &SiteConfig,
     catalog: &Catalog,
     directory: &Utf8Path,
 ) -> Result<(), Failure> {
@@ -93,7 +93,7 @@ pub(super) async fn restore(
     })?;
 
     // The daemon is optional: its status only adds the running cluster's revision to the report.
-    let daemon_status = rpc::status(&args.store.site.socket(site)).await.ok();
+    let daemon_status = rpc::status(&args.store.site.socket_path(site)).await.ok();
 
     // The copy starts at a higher revision than the backup, so that clients never see revisions go backwards (S9).
     let bump = revision_bump(catalog, source)?;
@@ -238,11 +238,16 @@ async fn create_data_dir(
             RestoreBackupError::Replay(error) => exit_of(error.disposition()),
         };
         let hint = match &error {
+            RestoreBackupError::Fetch(FetchError::Store { .. } | FetchError::Broken { .. }) => {
+                "partial files were removed; fix the access to the backup store, and retry"
+            }
             RestoreBackupError::Fetch(_) => {
                 "partial files were removed; check the snapshot with `e2d snapshot verify ID`, and that the disk has \
                  space for twice the database and its deltas, or three times with etcd 3.4"
             }
-            RestoreBackupError::Replay(_) => "partial files were removed; pass a snapshot ID to restore without deltas",
+            RestoreBackupError::Replay(_) => {
+                "partial files were removed; fix the cause and retry, or pass a snapshot ID to restore without deltas"
+            }
             RestoreBackupError::Restore(_) | RestoreBackupError::File(_) => {
                 "partial files were removed; fix the cause and retry"
             }

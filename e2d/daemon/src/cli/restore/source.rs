@@ -7,7 +7,7 @@ use crate::cli::exit::Failure;
 use crate::cli::output::note;
 use crate::cli::snapshot::{Catalog, EpochFlag, SnapshotRef, name_epoch, short_id, store_failure};
 use crate::cli::time;
-use crate::config::Site;
+use crate::config::SiteConfig;
 use e2d_backup::catalogue::{Contents, ListedSnapshot};
 use e2d_backup::choice::Trust;
 use e2d_backup::delta::{self, Chain, DeltaName, Stream};
@@ -81,7 +81,7 @@ pub(in crate::cli) struct Selector {
 
 impl Selector {
     /// Opens the backup store. Of an agent's store, the catalog has only the epoch of this point.
-    pub(in crate::cli) async fn open(&self, site: &Site, epoch: EpochFlag) -> Result<Catalog, Failure> {
+    pub(in crate::cli) async fn open(&self, site: &SiteConfig, epoch: EpochFlag) -> Result<Catalog, Failure> {
         let mut catalog = Catalog::open(site).await?;
         let wanted = match (self.revision, self.at, &self.archive) {
             (Some(revision), ..) => Wanted::Revision(revision),

@@ -6,7 +6,7 @@ use crate::agent_store::scope::{self, Scope, Wanted};
 use crate::cli::code::{Code, CoreCode, RunCode};
 use crate::cli::exit::{Exit, Failure};
 use crate::cli::output::note;
-use crate::config::{Site, etcd_path};
+use crate::config::{SiteConfig, etcd_path};
 use crate::store;
 use e2d_backup::catalogue::{self, Contents, DamagedSnapshot, ListedSnapshot};
 use e2d_backup::choice::{Choice, SelectionCriteria, Trust, choose};
@@ -107,7 +107,7 @@ pub(in crate::cli) fn short_id(snapshot: &StoredSnapshot) -> String {
 }
 
 /// Opens the backup store and loads the master keys.
-pub(in crate::cli) fn open(site: &Site) -> Result<(Arc<dyn Store>, Keys), Failure> {
+pub(in crate::cli) fn open(site: &SiteConfig) -> Result<(Arc<dyn Store>, Keys), Failure> {
     let store = store::open(site).map_err(|error| {
         Failure::with_hint(Exit::BadConfiguration, error, "use an absolute path in --snapshot-url")
             .reason(RunCode::StorePathInvalid)
@@ -125,14 +125,14 @@ pub(in crate::cli) fn open(site: &Site) -> Result<(Arc<dyn Store>, Keys), Failur
 
 impl Catalog {
     /// Opens the backup store and reads its catalog. Writes nothing.
-    pub(in crate::cli) async fn open(site: &Site) -> Result<Self, Failure> {
+    pub(in crate::cli) async fn open(site: &SiteConfig) -> Result<Self, Failure> {
         let (store, keys) = open(site)?;
         let contents = catalogue::read(&store, &keys).await.map_err(unreadable)?;
         Self::with_contents(store, keys, contents).await
     }
 
     /// Like [`Self::open`], for a caller that lists the deltas itself.
-    pub(in crate::cli) async fn open_without_deltas(site: &Site) -> Result<Self, Failure> {
+    pub(in crate::cli) async fn open_without_deltas(site: &SiteConfig) -> Result<Self, Failure> {
         let (store, keys) = open(site)?;
         let contents = catalogue::read_snapshots(&store, &keys).await.map_err(unreadable)?;
         Self::with_contents(store, keys, contents).await
@@ -173,7 +173,7 @@ impl Catalog {
     }
 
     /// Finds the etcd binaries for the version that the lineage object records, or else the default ones.
-    pub(in crate::cli) async fn find_binaries(&self, site: &Site) -> Result<Programs, FindError> {
+    pub(in crate::cli) async fn find_binaries(&self, site: &SiteConfig) -> Result<Programs, FindError> {
         let path = etcd_path::search_path();
         let target = self.lineage.as_ref().ok().and_then(|lineage| lineage.as_ref()?.etcd.as_ref());
         let installed = Alternatives::find(site.etcd_bin_dir.as_deref(), &site.etcd_versions_dir, &path).await?;

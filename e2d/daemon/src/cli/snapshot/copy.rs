@@ -5,7 +5,7 @@ use crate::cli::code::{Code, RunCode};
 use crate::cli::exit::{Exit, Failure};
 use crate::cli::output::{Format, json, note, print};
 use crate::cli::site::{SiteArgs, given_flags};
-use crate::config::{self, InvalidConfigError, RawConfig, Replica, Site};
+use crate::config::{self, InvalidConfigError, RawConfig, Replica, SiteConfig};
 use crate::store;
 use clap::Args;
 use e2d_backup::replica::{Copier, DeltaCopier, KeyedStore, Reach, ReplicaError, Route};
@@ -17,7 +17,7 @@ use std::sync::Arc;
 /// Arguments of `snapshot copy`.
 #[derive(Debug, Clone, Args)]
 pub struct CopyArgs {
-    /// Replica: `file://DIR/` or `s3://BUCKET/PREFIX/` [env: `E2D_SNAPSHOT_REPLICA_URL`]
+    /// Replica: a `file://`, `s3://`, `az://` or `gs://` URL [env: `E2D_SNAPSHOT_REPLICA_URL`]
     #[arg(long, alias = "snapshot-replica-url", value_name = "URL")]
     to: Option<OsString>,
     /// Master key files of the replica [env: `E2D_SNAPSHOT_REPLICA_KEY_FILE`]
@@ -49,7 +49,7 @@ enum CopyError {
 }
 
 impl CopyArgs {
-    pub(super) async fn copy(&self, node: &SiteArgs, site: &Site, format: Format) -> Result<(), Failure> {
+    pub(super) async fn copy(&self, node: &SiteArgs, site: &SiteConfig, format: Format) -> Result<(), Failure> {
         let ((store, keys), settings) = (open(site)?, self.settings(node, site)?);
         let replica = store::open_secondary(&settings.access).map_err(|error| {
             Failure::with_hint(Exit::BadConfiguration, error, "check the replica's key files")
@@ -75,7 +75,7 @@ impl CopyArgs {
         })
     }
 
-    fn settings(&self, node: &SiteArgs, site: &Site) -> Result<Replica, Failure> {
+    fn settings(&self, node: &SiteArgs, site: &SiteConfig) -> Result<Replica, Failure> {
         let own = given_flags([
             ("snapshot-replica-url", &self.to),
             ("snapshot-replica-key-file", &self.snapshot_replica_key_file),

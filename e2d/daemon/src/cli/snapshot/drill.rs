@@ -6,7 +6,7 @@ use super::catalog::{Catalog, short_id};
 use crate::cli::code::{Code, CoreCode, RunCode};
 use crate::cli::exit::{Exit, Failure};
 use crate::cli::rpc;
-use crate::config::Site;
+use crate::config::SiteConfig;
 use crate::drill::{ClusterHash, DrillDir, DrillError, Original, drill};
 use crate::restore::Backup;
 use crate::{admin, agent_store};
@@ -53,7 +53,7 @@ pub(super) async fn restore(
     catalog: &Catalog,
     snapshot: &StoredSnapshot,
     revision: Revision,
-    site: &Site,
+    site: &SiteConfig,
 ) -> Result<DrillReport, Failure> {
     let tool_unavailable = |error: CommandError| {
         let hint = "install etcd and etcdutl (3.5.10 or newer, even for an older etcd) in PATH or --etcd-bin-dir";
@@ -111,7 +111,7 @@ pub(super) async fn restore(
 /// Returns the hash of the etcd that the local agent backs up, or why it is unavailable.
 async fn agent_hash(
     catalog: &Catalog,
-    site: &Site,
+    site: &SiteConfig,
     snapshot: &StoredSnapshot,
     revision: Revision,
     etcd_version: String,
@@ -127,7 +127,7 @@ async fn agent_hash(
 
 /// Returns the local etcd's keyspace hash at `revision`, or why it is unavailable.
 async fn expected_hash(
-    site: &Site,
+    site: &SiteConfig,
     state_dir: &Utf8Path,
     snapshot: &StoredSnapshot,
     revision: Revision,

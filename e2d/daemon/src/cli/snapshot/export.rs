@@ -10,7 +10,8 @@ use crate::cli::exit::{Exit, Failure};
 use crate::cli::output::{Format, json, note, print};
 use crate::cli::restore::source::{Selector, Source};
 use crate::cli::restore::{self, auth};
-use crate::config::{Site, store};
+use crate::config::store::Location;
+use crate::config::{SiteConfig, hide_credentials};
 use crate::legacy_backup;
 use camino::{Utf8Path, Utf8PathBuf};
 use clap::Args;
@@ -117,7 +118,7 @@ impl ExportPoint {
 /// not ask for this revision.
 pub(super) async fn export(
     args: &SnapshotArgs,
-    site: &Site,
+    site: &SiteConfig,
     catalog: &Catalog,
     snapshot: &SnapshotRef,
     flags: &ExportFlags,
@@ -253,11 +254,12 @@ async fn to_url(
     source: Source<'_>,
     export: Export,
     to: &str,
-    site: &Site,
+    site: &SiteConfig,
 ) -> Result<(String, Repairs), Failure> {
-    let hint = "set --to to an existing directory (file://DIR/) or bucket (s3://BUCKET/PREFIX/)";
+    let hint = "set --to to an existing directory (file://DIR/) or bucket (s3://, az:// or gs://)";
     let failed = |error| Failure::failed_with_hint(error, hint).reason(Code::ExportFailed);
-    let url = store::parse(to).map_err(|fault| failed(ExportError::Destination(to.to_owned(), fault.reason)))?;
+    let url =
+        Location::parse(to).map_err(|fault| failed(ExportError::Destination(hide_credentials(to), fault.reason)))?;
     let target = legacy_backup::open_store(&url, &site.aws)
         .map_err(|error| Failure::failed_with_hint(error, hint).reason(Code::ExportFailed))?;
 

@@ -5,7 +5,7 @@ use super::scratch_dir;
 use crate::cli::code::{Code, CoreCode};
 use crate::cli::exit::Failure;
 use crate::cli::output::{Format, json, print};
-use crate::config::Site;
+use crate::config::SiteConfig;
 use crate::legacy_backup::{self, ImportError};
 use crate::status::disk;
 use camino::Utf8Path;
@@ -33,7 +33,7 @@ enum ImportCommandError {
 /// `source` defaults to the latest Go e2d snapshot in the store. `old_ca_key` decrypts a Go e2d snapshot, and defaults
 /// to the configured CA key. Refuses a store that already has an e2d cluster's lineage object or backups.
 pub(super) async fn import(
-    site: &Site,
+    site: &SiteConfig,
     source: Option<&str>,
     old_ca_key: Option<&Utf8Path>,
     format: Format,

@@ -5,7 +5,7 @@ use super::delete_epoch::{self, DeleteEpoch};
 use crate::cli::code::{Code, CoreCode};
 use crate::cli::exit::{Exit, Failure};
 use crate::cli::output::{Format, json, print};
-use crate::config::Site;
+use crate::config::SiteConfig;
 use e2d_backup::retention;
 use e2d_backup::store::StoreError;
 use e2d_core::base::id::Epoch;
@@ -39,7 +39,7 @@ struct Preview {
 ///
 /// With neither `yes` nor `dry_run`, fails after the list if there is anything to delete.
 pub(super) async fn prune(
-    site: &Site,
+    site: &SiteConfig,
     delete: DeleteEpoch,
     yes: bool,
     dry_run: bool,

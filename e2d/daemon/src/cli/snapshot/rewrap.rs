@@ -6,7 +6,7 @@ use crate::cli::exit::{Exit, Failure};
 use crate::cli::output::{Format, json, note, print};
 use crate::cli::rpc;
 use crate::cli::site::SiteArgs;
-use crate::config::{self, InvalidConfigError, RawConfig, Site};
+use crate::config::{self, InvalidConfigError, RawConfig, SiteConfig};
 use crate::store;
 use e2d_backup::keys::{KeyError, Rewrapped};
 use e2d_backup::replica::KeyedStore;
@@ -75,7 +75,7 @@ impl fmt::Display for Count {
 ///
 /// Success tells the operator that the old master keys can be discarded. So this fails if any data key was not
 /// rewrapped, or if the local daemon has a replica that this command was not configured with.
-pub(super) async fn rewrap_all(node: &SiteArgs, site: Site, format: Format) -> Result<(), Failure> {
+pub(super) async fn rewrap_all(node: &SiteArgs, site: SiteConfig, format: Format) -> Result<(), Failure> {
     let (store, keys) = open(&site)?;
     let primary = KeyedStore { store, keys };
     let Some(mut count) = rewrap_store(&primary).await? else {
@@ -138,7 +138,7 @@ async fn rewrap_store(KeyedStore { store, keys }: &KeyedStore) -> Result<Option<
     Ok(Some(count))
 }
 
-fn open_replica(node: &SiteArgs, site: &Site) -> Result<Option<KeyedStore>, Failure> {
+fn open_replica(node: &SiteArgs, site: &SiteConfig) -> Result<Option<KeyedStore>, Failure> {
     let given = RawConfig::new(node.flags(), std::env::vars_os()).read_file().map_err(InvalidConfigError::from)?;
     let Some(settings) = config::replica(&given, site)? else { return Ok(None) };
 
@@ -149,7 +149,7 @@ fn open_replica(node: &SiteArgs, site: &Site) -> Result<Option<KeyedStore>, Fail
 }
 
 /// Returns the URL of the replica that the local daemon keeps of this store.
-async fn replica_of_daemon(site: &Site, primary: &KeyedStore) -> Option<String> {
+async fn replica_of_daemon(site: &SiteConfig, primary: &KeyedStore) -> Option<String> {
     let store = rpc::status(&site.socket()).await.ok()?.store?;
     (store.url == primary.store.describe()).then_some(store.replica?.url)
 }

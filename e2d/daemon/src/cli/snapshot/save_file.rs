@@ -7,7 +7,7 @@ use crate::cli::code::CoreCode;
 use crate::cli::exit::{Exit, Failure};
 use crate::cli::output::{Format, json, note, print};
 use crate::cli::rpc;
-use crate::config::Site;
+use crate::config::SiteConfig;
 use camino::{Utf8Path, Utf8PathBuf};
 use clap::{Arg, ArgMatches, Args, Command, FromArgMatches, value_parser};
 use e2d_backup::database::{Database, DatabaseError, Facts};
@@ -64,7 +64,7 @@ enum SaveError {
     Database(#[from] DatabaseError),
 }
 
-pub(super) async fn save(site: &Site, path: &Utf8Path, format: Format) -> Result<(), Failure> {
+pub(super) async fn save(site: &SiteConfig, path: &Utf8Path, format: Format) -> Result<(), Failure> {
     if agent_store::is_data_dir(&site.data_dir) {
         return Err(rpc::unsupported_by_agent("use `e2d snapshot export`, or `etcdctl snapshot save`"));
     }
@@ -88,7 +88,7 @@ pub(super) async fn save(site: &Site, path: &Utf8Path, format: Format) -> Result
 }
 
 /// Replaces `path` atomically with a verified snapshot of mode 0600.
-async fn write(site: &Site, path: &Utf8Path) -> Result<Facts, SaveError> {
+async fn write(site: &SiteConfig, path: &Utf8Path) -> Result<Facts, SaveError> {
     let path = camino::absolute_utf8(path)?;
     // The rename would replace a device or a link, such as /dev/stdout.
     if path.symlink_metadata().is_ok_and(|existing| !existing.is_file()) {

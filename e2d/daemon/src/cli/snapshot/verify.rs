@@ -7,9 +7,9 @@ use crate::agent_store;
 use crate::cli::code::CoreCode;
 use crate::cli::exit::Failure;
 use crate::cli::output::{Format, json, note, print};
-use crate::config::Site;
+use crate::config::SiteConfig;
 use crate::status::disk;
-use e2d_backup::snapshot::{self, CheckError, Drill, DrillResult, Outcome};
+use e2d_backup::snapshot::{self, CheckError, Drill, DrillResult, FetchError, Outcome};
 use e2d_core::base::id::{NodeId, Nonce, Revision, SnapshotId};
 use e2d_support::error::chain;
 use jiff::Timestamp;
@@ -34,7 +34,7 @@ enum VerifyError {
 pub(super) async fn verify(
     catalog: &Catalog,
     item: Item<'_>,
-    site: &Site,
+    site: &SiteConfig,
     drill_revision: Option<Revision>,
     format: Format,
 ) -> Result<(), Failure> {
@@ -42,8 +42,15 @@ pub(super) async fn verify(
     let scratch = scratch_dir(site);
     let failed = |error: CheckError| {
         let exit = exit_of(error.disposition());
-        let hint = "verification needs free disk space for one copy of the database, in the node's data directory or \
-            else in TMPDIR";
+        let hint = match &error {
+            CheckError::Record { .. } | CheckError::Fetch(FetchError::Store { .. } | FetchError::Broken { .. }) => {
+                "fix the access to the backup store, and retry"
+            }
+            _ => {
+                "verification needs free disk space for one copy of the database, in the node's data directory or else \
+                 in TMPDIR"
+            }
+        };
         Failure::with_hint(exit, VerifyError::Check(short_id(snapshot), error), hint)
             .reason(CoreCode::SnapshotVerifyFailed)
     };

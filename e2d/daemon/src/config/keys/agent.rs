@@ -151,7 +151,7 @@ pub(crate) fn shared(key: &Decl) -> Option<Decl> {
         "snapshot-url" => Some(Decl {
             default: Default::None,
             detail: "Required. All agents of a cluster use the same store.",
-            allowed: "file://DIR/ or s3://BUCKET/PREFIX/",
+            allowed: "file://DIR/, s3://BUCKET/PREFIX/, az://CONTAINER/PREFIX/ or gs://BUCKET/PREFIX/",
             ..*key
         }),
         "delta-interval" => Some(key.detail("").allowed("a duration from 100ms to 365d", key.example)),

@@ -4,7 +4,7 @@ use super::snapshots::{interval, kms, printable_ascii, retention_policy, sse};
 use super::table;
 use crate::config::error::ValueError;
 use crate::config::key::{Decl, Key, Section, Shape};
-use crate::config::store::{self, StoreUrl};
+use crate::config::store::{self, Location, StoreUrl};
 use crate::config::value;
 use camino::Utf8PathBuf;
 use e2d_aws::{KmsArn, Sse};
@@ -25,14 +25,18 @@ fn revision(text: &str) -> Result<Revision, ValueError> {
         .ok_or_else(|| ValueError::new("not a positive integer"))
 }
 
+// The public keys have the closed type of their release. These read the same settings into the current type.
+pub(crate) static REPLICA_STORE: Key<Location> = Key { decl: SNAPSHOT_REPLICA_URL.decl, parse: Location::parse };
+pub(crate) static SOURCE_STORE: Key<Location> = Key { decl: RESTORE_FROM.decl, parse: Location::parse };
+
 table! {
     SNAPSHOT_REPLICA_URL: StoreUrl = Decl::new(Section::Snapshots, "snapshot-replica-url", "URL", "Second store that receives a verified copy of the backups")
         .detail(
-            "Use another region, account, S3 server or disk. A slow or failing replica delays neither etcd nor the \
+            "Use another cloud, region, account, S3 server or disk. A slow or failing replica delays neither etcd nor the \
              primary backups, and deletions in the primary do not propagate. If backups are encrypted, the replica \
              needs a master key too. A new cluster does not bootstrap while the replica has backups or cannot be read.",
         )
-        .allowed("file://DIR/, s3://BUCKET/PREFIX/ or none", "s3://backups-dr/prod/")
+        .allowed("file://DIR/, s3://BUCKET/PREFIX/, az://CONTAINER/PREFIX/, gs://BUCKET/PREFIX/ or none", "s3://backups-dr/prod/")
         .parse_with(store::parse);
 
     SNAPSHOT_REPLICA_KEY_FILE: Utf8PathBuf = Decl::new(Section::Snapshots, "snapshot-replica-key-file", "FILE,...", "Master key files of the replica; the first encrypts, and all decrypt")
@@ -78,7 +82,7 @@ table! {
             "The other store may be a replica or a running cluster's primary store, and is only read. `snapshot-url` \
              must be empty. Set this on every node. It is ignored once `snapshot-url` has a lineage.",
         )
-        .allowed("file://DIR/, s3://BUCKET/PREFIX/ or none", "s3://backups-dr/prod/")
+        .allowed("file://DIR/, s3://BUCKET/PREFIX/, az://CONTAINER/PREFIX/, gs://BUCKET/PREFIX/ or none", "s3://backups-dr/prod/")
         .parse_with(store::parse);
 
     RESTORE_FROM_KEY_FILE: Utf8PathBuf = Decl::new(Section::Snapshots, "restore-from-key-file", "FILE,...", "Master key files of the `restore-from` store")

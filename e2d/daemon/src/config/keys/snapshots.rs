@@ -5,7 +5,7 @@ use crate::config::bytes;
 use crate::config::duration;
 use crate::config::error::ValueError;
 use crate::config::key::{Decl, Key, Section, Shape, Support};
-use crate::config::store::{self, StoreUrl};
+use crate::config::store::{self, Location, StoreUrl};
 use crate::config::value;
 use crate::config::{Encryption, KeyKind};
 use camino::Utf8PathBuf;
@@ -25,6 +25,16 @@ fn rule_mode(text: &str) -> Result<RuleMode, ValueError> {
         "check" => Ok(RuleMode::Check),
         _ => Err(ValueError::new("unknown mode")),
     }
+}
+
+fn lifecycle(text: &str) -> Result<Option<RuleMode>, ValueError> {
+    if text == "off" { Ok(None) } else { rule_mode(text).map(Some) }
+}
+
+/// The timeouts of the parts allow for a quarter of the lowest limit, so that a replica can share it.
+fn upload_limit(text: &str) -> Result<u64, ValueError> {
+    let size = text.strip_suffix("/s").unwrap_or(text);
+    if size == "0" { Ok(0) } else { bytes::within((256 << 10)..=u64::MAX, size) }
 }
 
 pub(super) fn printable_ascii(text: &str) -> Result<String, ValueError> {
@@ -90,8 +100,12 @@ fn compression(text: &str) -> Result<(), ValueError> {
     if value::boolean(text)? { Ok(()) } else { Err(ValueError::unsupported("compression cannot be disabled")) }
 }
 
+// The public keys have the closed types of their release. These read the same settings into the current types.
+pub(crate) static STORE: Key<Location> = Key { decl: SNAPSHOT_URL.decl, parse: Location::parse };
+pub(crate) static LIFECYCLE_MODE: Key<Option<RuleMode>> = Key { decl: SNAPSHOT_LIFECYCLE.decl, parse: lifecycle };
+
 table! {
-    SNAPSHOT_URL: StoreUrl = Decl::new(Section::Snapshots, "snapshot-url", "URL", "Backup store: a directory or an S3 bucket")
+    SNAPSHOT_URL: StoreUrl = Decl::new(Section::Snapshots, "snapshot-url", "URL", "Backup store: a directory, or a bucket in S3, Azure or GCS")
         .old_names(&["snapshot-backup-url"])
         .derived_default("`file://<data-dir>/e2d/store/` for a single node, otherwise none")
         .old_default("none")
@@ -100,9 +114,10 @@ table! {
              must mount the same directory. Backups leave 1 GiB of the file system free, or 10% of a small one. \
              `s3://BUCKET/PREFIX/` uses AWS S3 or the server at `AWS_ENDPOINT_URL`, with the region and credentials \
              from the AWS default provider chain. The server must support S3 conditional writes; e2d checks this. \
-             `none` disables backups.",
+             `az://CONTAINER/PREFIX/` uses Azure Blob Storage, and `gs://BUCKET/PREFIX/` Google Cloud Storage, each \
+             with its cloud's usual variables and identities. `none` disables backups.",
         )
-        .allowed("file://DIR/, s3://BUCKET/PREFIX/ or none", "file:///mnt/backups/")
+        .allowed("file://DIR/, s3://BUCKET/PREFIX/, az://CONTAINER/PREFIX/, gs://BUCKET/PREFIX/ or none", "file:///mnt/backups/")
         .parse_with(store::parse);
 
     AWS_ACCESS_KEY: String = Decl::new(Section::Snapshots, "aws-access-key", "ID", "AWS access key ID for an S3 backup store")
@@ -239,14 +254,24 @@ table! {
         .allowed("AES256, aws:kms, aws:kms:dsse, or the ARN of a KMS key", "AES256")
         .parse_with(sse);
 
-    SNAPSHOT_LIFECYCLE: RuleMode = Decl::new(Section::Snapshots, "snapshot-lifecycle", "MODE", "Manage the bucket's lifecycle rules, or only check them")
+    SNAPSHOT_LIFECYCLE: RuleMode = Decl::new(Section::Snapshots, "snapshot-lifecycle", "MODE", "Manage the S3 bucket's lifecycle rules, only check them, or neither")
         .default("manage")
         .detail(
-            "Both modes report rules that can expire or archive backups. `manage` also removes Go e2d's expiry rule for this prefix, and adds \
-             rules that clean up incomplete uploads and deleted versions. Use `check` if another tool owns the bucket's rules.",
+            "`manage` and `check` report rules that can expire or archive backups. `manage` also removes Go e2d's expiry rule for this prefix, and adds \
+             rules that clean up incomplete uploads and deleted versions. Use `check` if another tool owns the bucket's rules. \
+             Use `off` if the credentials cannot read them; e2d then cannot warn of a rule that deletes backups, in the replica either.",
         )
-        .allowed("manage or check", "check")
+        .allowed("manage, check or off", "check")
         .parse_with(rule_mode);
+
+    SNAPSHOT_UPLOAD_LIMIT: u64 = Decl::new(Section::Snapshots, "snapshot-upload-limit", "SIZE", "Bytes per second that uploads of snapshots may use")
+        .default("0")
+        .detail(
+            "The limit is shared by the uploads to the backup store and to the replica. It does not apply to deltas, \
+             to a snapshot that fits one request, or to a directory. `0` means no limit.",
+        )
+        .allowed("0, or a size from 256KiB", "20MiB")
+        .parse_with(upload_limit);
 
     DELTA_INTERVAL: Duration = Decl::new(Section::Snapshots, "delta-interval", "DURATION", "Interval between deltas (incremental backups)")
         .default("1s")

@@ -6,10 +6,10 @@ use crate::config::address::{Listen, Seed, SeedHost};
 use crate::config::agent::{AgentConfig, CLIENT_PORT, Endpoint, Password, SourceConfig, kubeadm};
 use crate::config::key::{Decl, Key};
 use crate::config::keys::{self, agent as own};
-use crate::config::store::StoreUrl;
+use crate::config::store::Location;
 use crate::config::value::Size;
 use crate::config::{
-    ConfigError, InvalidConfigError, KeyPair, Origin, RawConfig, Site, Snapshots, ValueError, Warning,
+    ConfigError, InvalidConfigError, KeyPair, Origin, RawConfig, Schedule, SiteConfig, ValueError, Warning,
 };
 use secrecy::ExposeSecret as _;
 use std::net::{Ipv4Addr, SocketAddr};
@@ -39,8 +39,11 @@ impl Reader<'_> {
         let replaced_epoch = self.optional(&own::REPLACE_EPOCH);
 
         let site = site?;
+        let replica = self.replica(&site)?;
+        self.check_store_settings(&site, replica.as_ref())?;
+
         Ok(AgentConfig {
-            replica: self.replica(&site)?,
+            replica,
             site,
             label: label?.map(|(label, _)| label),
             snapshots: snapshots?,
@@ -54,17 +57,17 @@ impl Reader<'_> {
         })
     }
 
-    fn agent_site(&mut self) -> Read<Site> {
+    fn agent_site(&mut self) -> Read<SiteConfig> {
         // Only a single node has a default store.
         let site = self.site(Size::Three)?;
-        if site.store == StoreUrl::None {
+        if site.store == Location::None {
             let hint = "pass --snapshot-url s3://BUCKET/PREFIX/ or file:///DIRECTORY/";
             return self.refuse(&keys::SNAPSHOT_URL.decl, "the agent needs a backup store", hint);
         }
         Ok(site)
     }
 
-    fn agent_snapshots(&mut self) -> Read<Snapshots> {
+    fn agent_snapshots(&mut self) -> Read<Schedule> {
         let snapshots = self.snapshots()?;
         let hint = "set a positive interval, or leave it unset";
 
@@ -222,7 +225,7 @@ mod tests {
         let variables = [("E2D_CA_CERT", "a"), ("ETCDCTL_DISCOVERY_SRV", "a"), ("ETCDCTL_API", "3")];
         let given = raw(&[], &variables);
         assert_eq!(parse_agent(&given).unwrap().1.len(), 2);
-        assert!(crate::config::site(&given).is_ok(), "client commands read the agent's file");
+        assert!(crate::config::parse_site(&given).is_ok(), "client commands read the agent's file");
         assert!(given.check_unused(own::own(), "e2d agent").is_err());
 
         let given = given.with_file(ConfigFile::new("e2d.toml", "snapshot-url = 'file:///store/'\nhost = '::1'"));

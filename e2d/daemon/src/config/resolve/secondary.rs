@@ -3,14 +3,14 @@
 use super::reader::{Read, Reader};
 use super::sections::values;
 use crate::config::key::{Decl, Key};
-use crate::config::store::StoreUrl;
-use crate::config::{BackupKeys, KeyKind, Replica, RestoreFrom, RestorePoint, Site, StoreAccess, keys};
+use crate::config::store::Location;
+use crate::config::{BackupKeys, KeyKind, Replica, RestoreFrom, RestorePoint, SiteConfig, StoreAccess, keys};
 use camino::Utf8PathBuf;
 use e2d_aws::{AwsOptions, KmsArn};
 
 /// The keys that describe one store.
 struct StoreKeys {
-    url: &'static Key<StoreUrl>,
+    url: &'static Key<Location>,
     files: &'static Key<Utf8PathBuf>,
     passphrases: &'static Key<Utf8PathBuf>,
     kms: &'static Key<KmsArn>,
@@ -20,7 +20,7 @@ struct StoreKeys {
 }
 
 static REPLICA: StoreKeys = StoreKeys {
-    url: &keys::SNAPSHOT_REPLICA_URL,
+    url: &keys::REPLICA_STORE,
     files: &keys::SNAPSHOT_REPLICA_KEY_FILE,
     passphrases: &keys::SNAPSHOT_REPLICA_PASSPHRASE_FILE,
     kms: &keys::SNAPSHOT_REPLICA_KMS_KEY,
@@ -29,7 +29,7 @@ static REPLICA: StoreKeys = StoreKeys {
 };
 
 static SOURCE: StoreKeys = StoreKeys {
-    url: &keys::RESTORE_FROM,
+    url: &keys::SOURCE_STORE,
     files: &keys::RESTORE_FROM_KEY_FILE,
     passphrases: &keys::RESTORE_FROM_PASSPHRASE_FILE,
     kms: &keys::RESTORE_FROM_KMS_KEY,
@@ -51,11 +51,13 @@ fn follow_primary(replica: &mut BackupKeys, primary: &BackupKeys) {
 }
 
 impl Reader<'_> {
-    pub(super) fn replica(&mut self, site: &Site) -> Read<Option<Replica>> {
+    pub(super) fn replica(&mut self, site: &SiteConfig) -> Read<Option<Replica>> {
         let (sse, keep) = (self.optional(&keys::SNAPSHOT_REPLICA_SSE), self.optional(&keys::SNAPSHOT_REPLICA_KEEP));
         let interval = self.one(&keys::SNAPSHOT_REPLICA_INTERVAL);
         let (sse, keep, (interval, _)) = (sse?.map(|(sse, _)| sse), keep?, interval?);
         let Some(mut access) = self.store_access(&REPLICA, site)? else { return Ok(None) };
+        self.reject_unless_s3(&keys::SNAPSHOT_REPLICA_SSE.decl, &access.url)?;
+
         follow_primary(&mut access.keys, &site.archive_keys);
         match (site.archive_keys.encrypts, access.keys.encrypts) {
             (true, false) => self.reject(
@@ -74,7 +76,7 @@ impl Reader<'_> {
         Ok(Some(Replica { access: StoreAccess { sse, ..access }, keep, interval }))
     }
 
-    pub(super) fn restore_from(&mut self, site: &Site, replica: Option<&Replica>) -> Read<Option<RestoreFrom>> {
+    pub(super) fn restore_from(&mut self, site: &SiteConfig, replica: Option<&Replica>) -> Read<Option<RestoreFrom>> {
         let (at, revision) = (self.optional(&keys::RESTORE_AT), self.optional(&keys::RESTORE_REVISION));
         let (allows_auth_rollback, _) = self.one(&keys::RESTORE_ALLOW_AUTH_ROLLBACK)?;
         let point = match (at?, revision?) {
@@ -101,7 +103,7 @@ impl Reader<'_> {
     ///
     /// Returns `None` if the store is disabled or has no URL. Fails if its other settings are given without a URL, if
     /// there is no primary store, or if it is the primary store.
-    fn store_access(&mut self, settings: &'static StoreKeys, site: &Site) -> Read<Option<StoreAccess>> {
+    fn store_access(&mut self, settings: &'static StoreKeys, site: &SiteConfig) -> Read<Option<StoreAccess>> {
         // Read every key before returning on an error, so that all errors are reported.
         let files = self.many(settings.files);
         let passphrases = self.many(settings.passphrases);
@@ -115,7 +117,7 @@ impl Reader<'_> {
         let profile = profile?.map(|(name, _)| name);
 
         let url = match url? {
-            Some((StoreUrl::None, _)) => return Ok(None),
+            Some((Location::None, _)) => return Ok(None),
             Some((url, _)) => url,
             None => {
                 let reason = format!("--{} is not set", settings.url.decl.name);
@@ -129,11 +131,15 @@ impl Reader<'_> {
             }
         };
 
-        if site.store == StoreUrl::None {
+        if site.store == Location::None {
             self.reject(&settings.url.decl, "this cluster has no backup store of its own", "set --snapshot-url")?;
         }
+        // A profile also serves the KMS keys of any store.
+        if kms.is_empty() {
+            self.reject_unless_s3(&settings.profile.decl, &url)?;
+        }
         // A profile may select another S3 server, with a bucket of the same name.
-        let is_primary_store = site.store == url && profile.is_none();
+        let is_primary_store = site.store == url && (profile.is_none() || matches!(url, Location::Cloud(_)));
         if is_primary_store {
             let hint = "use a different bucket, prefix or directory than --snapshot-url";
             self.reject(&settings.url.decl, "it is the primary backup store itself", hint)?;
@@ -142,6 +148,6 @@ impl Reader<'_> {
         let encrypts = files.len() + passphrases.len() + kms.len() > 0;
         let aws = if profile.is_some() { AwsOptions::default() } else { site.aws.clone() };
         let keys = BackupKeys { files, passphrases, kms, by: None, encrypts };
-        Ok(Some(StoreAccess { url, keys, aws, profile, sse: None }))
+        Ok(Some(StoreAccess { url, keys, aws, profile, sse: None, upload_limit: site.upload_limit, is_primary: false }))
     }
 }

@@ -4,15 +4,16 @@ use super::reader::{Read, Reader};
 use crate::config::error::{ConfigError, Origin, ValueError};
 use crate::config::key::Key;
 use crate::config::network::{GossipKeys, KeyPair, Keys};
-use crate::config::store::StoreUrl;
+use crate::config::store::Location;
 use crate::config::value::{LogLevel, Size};
 use crate::config::{
-    BackupKeys, ClientAccess, Cluster, Encryption, Etcd, EtcdAuth, Health, Log, Site, Snapshots, keys,
+    BackupKeys, ClientConfig, Cluster, Encryption, Etcd, EtcdAuth, Health, Log, Schedule, SiteConfig, keys,
 };
 use camino::Utf8PathBuf;
 use e2d_aws::AwsOptions;
 use e2d_etcd::launch::Extra;
 use e2d_pki::SecretSource;
+use std::num::NonZeroU64;
 use std::time::Duration;
 
 /// etcd's default heartbeat interval and election timeout.
@@ -26,11 +27,11 @@ const TLS_FILES: [&Key<Utf8PathBuf>; 5] =
 impl Reader<'_> {
     /// Reads the settings that the daemon shares with client commands: the data directory, the backup store, the etcd
     /// binaries and their credentials. The cluster's `size` only selects the default backup store.
-    pub(super) fn site(&mut self, size: Size) -> Read<Site> {
+    pub(super) fn site(&mut self, size: Size) -> Read<SiteConfig> {
         // Read every key before returning on an error, so that all errors are reported.
         let data_dir = self.one(&keys::DATA_DIR);
         let data_disk = self.path(&keys::DATA_DISK);
-        let store = self.optional(&keys::SNAPSHOT_URL);
+        let store = self.optional(&keys::STORE);
         let etcd_bin_dir = self.path(&keys::ETCD_BIN_DIR);
         let etcd_versions_dir = self.one(&keys::ETCD_VERSIONS_DIR);
         let aws = self.aws();
@@ -39,22 +40,24 @@ impl Reader<'_> {
         let keep = self.one(&keys::SNAPSHOT_KEEP);
         let max_age = self.one(&keys::SNAPSHOT_RETENTION_TIME);
         let sse = self.optional(&keys::SNAPSHOT_SSE);
+        let upload_limit = self.one(&keys::SNAPSHOT_UPLOAD_LIMIT);
         let etcd_auth = self.etcd_auth();
 
         let (data_dir, _) = data_dir?;
         // A single node defaults to a local directory. Several nodes could not share one, so they get no store.
         let store = match (store?, size) {
             (Some((store, _)), _) => store,
-            (None, Size::One) => StoreUrl::Folder(data_dir.join("e2d/store")),
-            (None, Size::Three | Size::Five) => StoreUrl::None,
+            (None, Size::One) => Location::Directory(data_dir.join("e2d/store")),
+            (None, Size::Three | Size::Five) => Location::None,
         };
 
-        Ok(Site {
+        Ok(SiteConfig {
             data_dir,
             data_disk: data_disk?,
             store,
             aws: aws?,
             sse: sse?.map(|(sse, _)| sse),
+            upload_limit: NonZeroU64::new(upload_limit?.0),
             archive_keys: backup_keys?,
             ca_key: ca_key?,
             // A maximum age of zero means no limit beyond the retention policy.
@@ -109,14 +112,14 @@ impl Reader<'_> {
     }
 
     /// Reads how clients connect to etcd. The host is `None` unless it is configured.
-    pub(super) fn client_access(&mut self, site: Read<Site>) -> Read<ClientAccess> {
+    pub(super) fn client_access(&mut self, site: Read<SiteConfig>) -> Read<ClientConfig> {
         let host = self.optional(&keys::HOST);
         let client = self.one(&keys::CLIENT_ADDR);
         let ca_cert = self.path(&keys::CA_CERT);
         let (cert, key) = (self.path(&keys::SERVER_CERT), self.path(&keys::SERVER_KEY));
         let (host, (client, _)) = (host?.map(|(host, _)| host), client?);
         let server = cert?.zip(key?).map(|(cert, key)| KeyPair { cert, key });
-        Ok(ClientAccess {
+        Ok(ClientConfig {
             site: site?,
             host: client.ip.or(host),
             client_port: client.port,
@@ -268,14 +271,14 @@ impl Reader<'_> {
         }
     }
 
-    pub(super) fn snapshots(&mut self) -> Read<Snapshots> {
+    pub(super) fn snapshots(&mut self) -> Read<Schedule> {
         let interval = self.one(&keys::SNAPSHOT_INTERVAL);
         let drill_interval = self.one(&keys::DRILL_INTERVAL);
         let delta_interval = self.one(&keys::DELTA_INTERVAL);
         let delta_size = self.one(&keys::DELTA_SIZE);
-        let lifecycle = self.one(&keys::SNAPSHOT_LIFECYCLE);
+        let lifecycle = self.one(&keys::LIFECYCLE_MODE);
         let delta_bytes = usize::try_from(delta_size?.0).unwrap_or(usize::MAX);
-        Ok(Snapshots {
+        Ok(Schedule {
             interval: interval?.0,
             drill_interval: drill_interval?.0,
             delta_interval: delta_interval?.0,
