@@ -29,6 +29,7 @@ jobs:
           - etcd
           - cloud
           - agent
+          - stores
           - kube
           - undo
           - packages

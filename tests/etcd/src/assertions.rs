@@ -33,9 +33,18 @@ impl Cluster {
 
     /// Writes this many keys of one megabyte each, without recording them in the write history.
     pub fn write_bulk(&self, megabytes: u32) -> Result<()> {
+        self.write_values(megabytes, || vec![b'x'; 1 << 20])
+    }
+
+    /// Like [`Self::write_bulk`], with values that do not compress.
+    pub fn write_noise(&self, megabytes: u32) -> Result<()> {
+        self.write_values(megabytes, || rand::random_iter().take(1 << 20).collect())
+    }
+
+    fn write_values(&self, count: u32, value: impl Fn() -> Vec<u8>) -> Result<()> {
         let file = self.dir.join("bulk");
-        fs_err::write(&file, vec![b'x'; 1 << 20])?;
-        for n in 0..megabytes {
+        for n in 0..count {
+            fs_err::write(&file, value())?;
             wait_for(WAIT_TIMEOUT, "a large write", || {
                 self.etcdctl_from(&["put", &format!("bulk/{n}"), "--command-timeout", "5s"], Some(&file))
             })?;

@@ -7,11 +7,12 @@ use crate::setup::{Setup, Store};
 use anyhow::{Context as _, Result, ensure};
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_testkit::{
-    EtcdVersion, LogGate, Network, Parts, PkiDir, Process, Proxy, S3Server, Scratch, Signal, WriteHistory, Writer,
-    copy, wait_for, without_e2d_variables, write_private,
+    EtcdVersion, LogGate, Network, Parts, PkiDir, Process, Proxy, S3Server, Scratch, Signal, StoreServer, WriteHistory,
+    Writer, copy, wait_for, without_e2d_variables, write_private,
 };
 use std::process::{Command, ExitStatus};
 use std::sync::Arc;
+use std::sync::atomic::AtomicUsize;
 use std::time::Duration;
 
 /// The processes and configuration of one test machine.
@@ -41,6 +42,7 @@ pub struct Cluster {
     pub(crate) machines: Vec<Machine>,
     s3_proxy: Option<Proxy>,
     s3: Option<S3Server>,
+    server: Option<StoreServer>,
     scratch: Option<Scratch>,
     pub(crate) dir: Utf8PathBuf,
     pub(crate) history: WriteHistory,
@@ -64,6 +66,10 @@ impl Cluster {
         let count = setup.size + setup.spares;
         let network = Arc::new(Network::new(count)?);
         let s3 = (setup.store == Store::Bucket).then(|| start_s3_server(&scratch, &network)).transpose()?;
+        let server = match setup.store {
+            Store::Server(kind) => Some(StoreServer::start(kind, &scratch, Some(network.node(Network::HUB)))?),
+            _ => None,
+        };
         if let Some(ca_key) = &setup.ca_key {
             fs_err::create_dir(dir.join("pki"))?;
             write_private(dir.join("pki/ca.key"), fs_err::read(ca_key)?)?;
@@ -77,6 +83,7 @@ impl Cluster {
             let store = match setup.store {
                 Store::Shared if !spare => format!("file://{}/", dir.join("store")),
                 Store::Bucket if !spare => format!("s3://{}/", S3Server::BUCKET),
+                Store::Server(_) => server.as_ref().map(StoreServer::url).unwrap_or_default(),
                 Store::None => "none".to_owned(),
                 Store::Shared | Store::Bucket | Store::Private => {
                     fs_err::create_dir(&own)?;
@@ -84,7 +91,9 @@ impl Cluster {
                 }
             };
             let flags = match setup.store {
-                Store::Bucket if !spare => vec!["--snapshot-key-file".to_owned(), backup_key.clone()],
+                Store::Bucket | Store::Server(_) if !spare => {
+                    vec!["--snapshot-key-file".to_owned(), backup_key.clone()]
+                }
                 _ => vec![],
             };
             let security = pki.as_ref().filter(|_| !spare).map(|pki| pki.tls_flags(&format!("n{n}")));
@@ -102,7 +111,7 @@ impl Cluster {
         let history = WriteHistory::default();
         let scratch = Some(scratch);
         let mut cluster =
-            Self { writer: None, machines, s3_proxy: None, s3, scratch, dir, history, pki, setup, network };
+            Self { writer: None, machines, s3_proxy: None, s3, server, scratch, dir, history, pki, setup, network };
         if cluster.setup.uses_hostnames {
             cluster.all().try_for_each(|n| cluster.set_name_resolution(n, true))?;
         }
@@ -205,12 +214,13 @@ impl Cluster {
         self.with_environment(command)
     }
 
-    /// Points a command at the test's S3 server, and hides the test's own variables from it.
+    /// Points a command at the test's store, and hides the test's own variables from it.
     pub(crate) fn with_environment(&self, command: Command) -> Command {
         let mut command = without_e2d_variables(command);
         if let Some(s3) = &self.s3 {
             command.envs(s3.environment());
         }
+        command.envs(self.server.iter().flat_map(StoreServer::environment));
         if let Some(proxy) = &self.s3_proxy {
             command.env("AWS_ENDPOINT_URL", proxy.endpoint());
         }
@@ -245,6 +255,11 @@ impl Cluster {
             None => Proxy::start(server, Some(self.network.node(Network::HUB)))?,
         };
         Ok(self.s3_proxy.insert(proxy))
+    }
+
+    /// See [`StoreServer::limit_writes`]. Machines are limited from their next start.
+    pub fn limit_store_writes(&mut self) -> Result<Arc<AtomicUsize>> {
+        self.server.as_mut().context("there is no server")?.limit_writes(Some(self.network.node(Network::HUB)))
     }
 
     /// Starts a second S3 server on spare machine `on`, with a frozen copy of the bucket's current contents.
@@ -406,6 +421,7 @@ impl Cluster {
         self.stop_all(Duration::ZERO)?;
         // The S3 server writes to the scratch directory for as long as it runs.
         drop(self.s3.take());
+        drop(self.server.take());
         self.scratch.take().context("the test has already finished")?.passed(gate)
     }
 }

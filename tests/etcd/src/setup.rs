@@ -3,7 +3,7 @@
 use crate::cluster::Cluster;
 use anyhow::Result;
 use camino::{Utf8Path, Utf8PathBuf};
-use e2d_testkit::EtcdVersion;
+use e2d_testkit::{EtcdVersion, ServerKind};
 use std::collections::BTreeSet;
 
 /// A command prefix that drops root's capabilities to bypass file permissions.
@@ -16,6 +16,8 @@ pub enum Store {
     Shared,
     /// A bucket on an S3 server in the test network, with encrypted snapshots.
     Bucket,
+    /// A bucket on another kind of server, whose objects a test cannot see as files. Snapshots are encrypted.
+    Server(ServerKind),
     /// A separate directory for each machine, as if the shared one had not been mounted.
     Private,
     /// No backup store.

@@ -31,7 +31,7 @@ pub(crate) const PLATFORMS: &str = "platforms";
 const KUBE: &str = "e2d-tests-kube::netns";
 const STACK: &str = "e2d-tests-stack::netns";
 
-const SUITES: [Suite; 16] = [
+const SUITES: [Suite; 17] = [
     Suite { name: PLATFORMS, selectors: &[module("e2d-tests-cli::netns", "compatibility::slow")] },
     Suite { name: KERNEL, selectors: &[module(STACK, "lifecycle::slow::kernel")] },
     Suite { name: "recovery", selectors: &[module(STACK, "lifecycle::slow::stock::recovery")] },
@@ -48,6 +48,14 @@ const SUITES: [Suite; 16] = [
     Suite {
         name: "kube",
         selectors: &[all(KUBE), module("control-plane::nodes", "netns"), module("control-plane::addons_cli", "netns")],
+    },
+    Suite {
+        name: "stores",
+        selectors: &[
+            all("e2d-cloud::stores"),
+            module("e2d-aws::s3", "servers"),
+            module("e2d-tests-etcd::netns", "store_servers"),
+        ],
     },
     Suite { name: "agent", selectors: &[all("e2d-tests-etcd::agent"), all("e2d-tests-kube::agent")] },
     Suite { name: "cloud", selectors: &[all("e2d-tests-cloud::netns")] },
@@ -77,6 +85,7 @@ const SUITES: [Suite; 16] = [
             all("e2d-aws"),
             all("e2d-backup"),
             all("e2d-bench"),
+            all("e2d-cloud"),
             all("e2d-commit"),
             all("e2d-core"),
             all("e2d-etcd"),

@@ -20,6 +20,7 @@ mod s3_faults;
 mod security;
 mod status_page;
 mod steps;
+mod store_servers;
 mod survivor;
 mod upgrades;
 
