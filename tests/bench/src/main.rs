@@ -21,6 +21,7 @@ mod pause;
 mod plain;
 mod record;
 mod regression;
+mod remote;
 mod replace;
 mod replica;
 mod restore;
@@ -88,6 +89,7 @@ enum Name {
     T16,
     T17,
     T18,
+    T19,
 }
 
 #[expect(clippy::print_stderr, reason = "errors go to stderr")]
@@ -126,6 +128,7 @@ fn run(arguments: Arguments) -> Result<ExitCode> {
             Name::T16 => Box::pin(outages::measure(&run, record)).await,
             Name::T17 => Box::pin(packages::measure(&run, record)).await,
             Name::T18 => Box::pin(agent::measure(&run, record, arguments.trial)).await,
+            Name::T19 => Box::pin(remote::measure(&run, record)).await,
         })?;
         print_results(&record);
         all_passed &= record.passed();

@@ -19,7 +19,7 @@ script with no delay between steps. With fewer than 20 runs, p95 is the worst ru
 ";
 
 /// Each benchmark's goal number, its name in `cargo xtask bench`, and its heading.
-const BENCHMARKS: [(&str, &str, &str); 16] = [
+const BENCHMARKS: [(&str, &str, &str); 17] = [
     ("T1", "bootstrap", "Bootstrap"),
     ("T2", "replace", "Member replacement"),
     ("T3", "failure-detection", "Failure detection"),
@@ -36,6 +36,7 @@ const BENCHMARKS: [(&str, &str, &str); 16] = [
     ("T16", "outages", "Outages"),
     ("T17", "packages", "Packages"),
     ("T18", "agent", "Agent"),
+    ("T19", "remote", "Remote store"),
 ];
 
 /// Suffixes of the series that only the raw samples show. The page gives a restore's time to the first write.

@@ -79,11 +79,22 @@ impl<'a> Supervised<'a> {
 
     /// Sends the S3 requests of all later commands through a new proxy.
     pub(crate) fn proxy_s3(&mut self) -> Result<Proxy> {
-        let (server, _) = self.s3.as_ref().context("the store is not a bucket")?;
-        let proxy = Proxy::start(server.address(), Some(self.machines.network().node(Network::HUB)))?;
-        let redirect = |(name, value)| (name, if value == server.endpoint() { proxy.endpoint() } else { value });
-        self.machines.environment.extend(server.environment().map(redirect));
+        let proxy = Proxy::start(self.s3_address()?, Some(self.machines.network().node(Network::HUB)))?;
+        self.redirect_s3(&proxy.endpoint())?;
         Ok(proxy)
+    }
+
+    pub(crate) fn s3_address(&self) -> Result<SocketAddr> {
+        Ok(self.s3.as_ref().context("the store is not a bucket")?.0.address())
+    }
+
+    /// Sends the S3 requests of all later commands to this endpoint.
+    pub(crate) fn redirect_s3(&mut self, endpoint: &str) -> Result<()> {
+        let (server, _) = self.s3.as_ref().context("the store is not a bucket")?;
+
+        let redirect = |(name, value)| (name, if value == server.endpoint() { endpoint.to_owned() } else { value });
+        self.machines.environment.extend(server.environment().map(redirect));
+        Ok(())
     }
 
     /// Copies another cluster's store, with the extended attributes in which the S3 server keeps its metadata.
