@@ -3,7 +3,8 @@ image: localhost/e2d:0.3.0-etcd-3.6.16
 imagePullPolicy: ""
 imagePullSecrets: []
 
-# Required: the backup store, such as s3://BUCKET/PREFIX/. A file:// store must be on a shared volume in extraVolumes.
+# Required: the backup store, as s3://BUCKET/PREFIX/, az://CONTAINER/PREFIX/ or gs://BUCKET/PREFIX/.
+# A file:// store must be on a shared volume in extraVolumes.
 snapshotUrl: ""
 
 # An existing Secret whose entry `backup.key` is the master key. It is mounted at /etc/e2d.
