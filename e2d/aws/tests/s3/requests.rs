@@ -5,9 +5,13 @@ use crate::test_options;
 use anyhow::{Context as _, Result, ensure};
 use e2d_aws::{Bucket, S3Store, Sse};
 use e2d_backup::store::{Condition, Key, Prefix, Span, Store as _, StoreError};
+use e2d_backup::transfer::Link;
 use e2d_testkit::{Proxy, ProxyAction, S3Server};
+use std::num::NonZeroU64;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::{Duration, Instant};
+use tokio::io::AsyncReadExt as _;
 
 /// Large enough for a multipart upload.
 const MULTIPART_BYTES: usize = 5 << 20;
@@ -177,4 +181,19 @@ async fn permission_checks_find_the_denied_action_and_clean_up() -> Result<()> {
         ensure!(failed().await == [action], "{action}");
     }
     bucket.passed()
+}
+
+/// The SDK must send the paced body, and the server must accept its signature and checksum.
+#[tokio::test]
+async fn an_upload_keeps_to_the_limit() -> Result<()> {
+    const MIB: u64 = 1 << 20;
+    let fixture = Fixture::versitygw("upload_limit")?;
+    let link = Link::default().with_upload_limit(NonZeroU64::new(4 * MIB));
+    let store = S3Store::new(Bucket::new(S3Server::BUCKET)?, test_options(fixture.server.endpoint())).with_link(link);
+    let started = Instant::now();
+
+    store.put_stream(&Key::new("large")?, &mut tokio::io::repeat(7).take(13 * MIB)).await?;
+
+    assert!(started.elapsed() > Duration::from_secs(3), "{:?}", started.elapsed());
+    fixture.passed()
 }

@@ -1,5 +1,6 @@
 //! Helpers of the slow tests of the agent's store.
 
+mod access;
 mod epochs;
 mod failover;
 mod keys;
