@@ -93,8 +93,11 @@ mod slow {
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
     async fn seaweedfs_passes_the_conformance_suite() -> Result<()> {
-        check_conformance(ServerKind::SeaweedFs, &["a_backslash_is_not_a_slash", "a_directory_sorts_by_its_slash"])
-            .await
+        // The last fails only for a prefix that ends within a directory's name. e2d uses no such prefix.
+        let skipped =
+            ["a_backslash_is_not_a_slash", "a_directory_sorts_by_its_slash", "prefixes_match_strings_not_directories"];
+
+        check_conformance(ServerKind::SeaweedFs, &skipped).await
     }
 
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -35,7 +35,7 @@ pub(super) fn seaweedfs(host: &Host<'_>) -> Result<Process> {
     }
     command.args(["-master.telemetry=false", "-master.volumeSizeLimitMB=200", "-volume.max=100"]);
 
-    let process = host.serve("seaweedfs", &mut command)?;
+    let process = host.scratch.spawn("seaweedfs", &mut command)?;
     create_bucket(host)?;
     Ok(process)
 }
@@ -62,10 +62,10 @@ pub(super) fn garage(host: &Host<'_>) -> Result<Process> {
     Ok(process)
 }
 
-/// A server answers before it is ready for this.
+/// A server listens before it is ready for this, and `SeaweedFS` may never finish a request that comes too early.
 pub(super) fn create_bucket(host: &Host<'_>) -> Result<()> {
     let mut curl = host.command("curl".into());
-    curl.args(["--silent", "--fail-with-body", "--noproxy", "*", "--request", "PUT"]);
+    curl.args(["--silent", "--fail-with-body", "--max-time", "5", "--noproxy", "*", "--request", "PUT"]);
     curl.args(["--aws-sigv4", &format!("aws:amz:{REGION}:s3"), "--user", &format!("{KEY}:{SECRET}")]);
     curl.args(["--header", "x-amz-content-sha256: UNSIGNED-PAYLOAD", &format!("http://{}/{BUCKET}", host.address)]);
 
