@@ -39,13 +39,13 @@ struct Shared {
 /// Transfers run for at least as long as they were paused, so that a slow store does not stop them.
 struct Pause<'a> {
     began: Instant,
-    next_pause: MutexGuard<'a, Option<Instant>>,
+    next: MutexGuard<'a, Option<Instant>>,
     _gate: RwLockWriteGuard<'a, ()>,
 }
 
 impl Drop for Pause<'_> {
     fn drop(&mut self) {
-        *self.next_pause = Some(Instant::now() + self.began.elapsed());
+        *self.next = Some(Instant::now() + self.began.elapsed());
     }
 }
 
@@ -81,7 +81,7 @@ impl Link {
             }
 
             let gate = self.shared.gate.write().await;
-            let _pause = Pause { began: Instant::now(), next_pause, _gate: gate };
+            let _pause = Pause { began: Instant::now(), next: next_pause, _gate: gate };
             sleep(MAX_PAUSE).await;
         }
     }
@@ -162,7 +162,8 @@ mod tests {
 
         let (one, other) = tokio::join!(upload(&link, Duration::ZERO), upload(&replica, Duration::ZERO));
 
-        assert_eq!(one.max(other).as_secs_f64().round(), 20.0);
+        let elapsed = one.max(other);
+        assert!(elapsed.abs_diff(Duration::from_secs(20)) <= PIECE_TIME, "{elapsed:?}");
     }
 
     #[tokio::test(start_paused = true)]

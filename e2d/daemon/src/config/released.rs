@@ -196,17 +196,15 @@ mod tests {
         parse(&RawConfig::new(flags, [])).unwrap()
     }
 
-    fn no_route() -> Result<IpAddr, RouteError> {
-        Ok([10, 0, 0, 1].into())
-    }
+    const HOST: IpAddr = IpAddr::V4(std::net::Ipv4Addr::new(10, 0, 0, 1));
 
     #[test]
     fn a_released_configuration_converts_without_loss() {
         let flags = [("snapshot-url", "s3://bucket/a/"), ("snapshot-sse", "AES256"), ("snapshot-lifecycle", "check")];
 
-        let released = draft(&flags).resolve_host(no_route).unwrap();
+        let released = draft(&flags).resolve_host(|| Ok(HOST)).unwrap();
 
-        assert_eq!(released.into_current(), draft(&flags).with_host(no_route).unwrap());
+        assert_eq!(released.into_current(), draft(&flags).with_host(|| Ok(HOST)).unwrap());
     }
 
     #[test]
@@ -216,7 +214,7 @@ mod tests {
             let store = [("snapshot-url", "s3://bucket/")].into_iter().filter(|(name, _)| *name != flag.0);
             let flags: Vec<_> = store.chain([flag]).collect();
 
-            let message = draft(&flags).resolve_host(no_route).unwrap_err().problems[0].to_string();
+            let message = draft(&flags).resolve_host(|| Ok(HOST)).unwrap_err().problems[0].to_string();
 
             assert!(message.starts_with(flag.0), "{message}");
         }
