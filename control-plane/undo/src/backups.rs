@@ -2,7 +2,7 @@
 
 use crate::Commands;
 use crate::code::{Code, Error};
-use crate::host::{Host, Wait};
+use crate::host::{Host, Process, Wait};
 use crate::name::{Name, PREFIX, rebase, system_namespace};
 use crate::record::Record;
 use anyhow::{Result, ensure};
@@ -77,6 +77,14 @@ pub(crate) struct LogQuery<'a> {
     pub(crate) with_notes: bool,
 }
 
+/// A running `e2d keys log`.
+pub(crate) struct Log<'a> {
+    backups: &'a Backups,
+    process: Box<dyn Process + 'a>,
+    until: Option<i64>,
+    with_notes: bool,
+}
+
 /// The output of `e2d keys revision`.
 #[derive(Deserialize)]
 pub(crate) struct Position {
@@ -109,12 +117,17 @@ impl Backups {
 
         let scope = rebase(scope, PREFIX, &self.prefix);
         let point = format!("--revision={revision}");
-        self.records(&["list", &scope, &point], &mut |record| self.dispatch(&record, each)).await?;
+        read_records(self.start_keys(&["list", &scope, &point])?, &mut |record| self.dispatch(&record, each)).await?;
         Ok(())
     }
 
     /// Calls `each` with the changes, oldest first. Returns the revision at which it stopped reading.
     pub(crate) async fn log(&self, query: LogQuery<'_>, each: Handler<'_>) -> Result<i64> {
+        self.start_log(query)?.read(each).await
+    }
+
+    /// Lets e2d search the backups while the caller does something else.
+    pub(crate) fn start_log(&self, query: LogQuery<'_>) -> Result<Log<'_>> {
         let scope = rebase(query.scope.unwrap_or(PREFIX), PREFIX, &self.prefix);
         let after = query.after.map(|point| point.argument("--since"));
         let mut arguments = vec!["log", &scope, "--prefix"];
@@ -123,20 +136,8 @@ impl Backups {
             arguments.push("--values");
         }
 
-        let mut reached = 0;
-        let mut handle = |record: Record<'_>| {
-            reached = record.revision;
-            if query.until.is_some_and(|until| reached > until) {
-                return Ok(ControlFlow::Break(()));
-            }
-            self.dispatch(&record, each)
-        };
-        let notes = self.records(&arguments, &mut handle).await?;
-
-        if query.with_notes {
-            repeat(&notes);
-        }
-        Ok(reached)
+        let process = self.start_keys(&arguments)?;
+        Ok(Log { backups: self, process, until: query.until, with_notes: query.with_notes })
     }
 
     /// Returns the revision after which the changes since a point begin. The point may precede a young cluster.
@@ -181,7 +182,8 @@ impl Backups {
             is_found = true;
             Ok(ControlFlow::Continue(()))
         };
-        self.records(&["list", &system_namespace().key_under(&self.prefix)], &mut note_record).await?;
+        let key = system_namespace().key_under(&self.prefix);
+        read_records(self.start_keys(&["list", &key])?, &mut note_record).await?;
 
         ensure!(is_found, Error::wrong_prefix("the backups", &self.prefix));
         Ok(())
@@ -222,46 +224,21 @@ impl Backups {
     }
 
     /// Runs an `e2d` command, and returns its output and its notes.
-    async fn json<T: DeserializeOwned>(&self, arguments: &[&str], action: &str) -> Result<(T, Vec<String>)> {
+    async fn json<T: DeserializeOwned>(&self, arguments: &[&str], action: &'static str) -> Result<(T, Vec<String>)> {
         let mut output = Vec::new();
         let mut collect = |bytes: &[u8]| {
             output.extend(bytes);
             Ok(ControlFlow::Continue(()))
         };
-        let notes = self.host.run_e2d(arguments, action, &mut collect).await?;
+        let notes = self.host.start_e2d(arguments, action)?.read(&mut collect).await?;
 
         let parsed = serde_json::from_slice(&output).map_err(|_| unknown_output())?;
         Ok((parsed, notes))
     }
 
-    /// Runs an `e2d keys` command, and calls `each` with its records. Returns its notes.
-    async fn records(
-        &self,
-        arguments: &[&str],
-        each: &mut dyn FnMut(Record<'_>) -> Result<ControlFlow<()>>,
-    ) -> Result<Vec<String>> {
-        let mut unread = Vec::new();
-        let mut split = |bytes: &[u8]| {
-            unread.extend(bytes);
-
-            let mut rest = unread.as_slice();
-            while let Some((record, following)) = Record::split(rest) {
-                if each(record)?.is_break() {
-                    unread.clear();
-                    return Ok(ControlFlow::Break(()));
-                }
-                rest = following;
-            }
-
-            let consumed = unread.len() - rest.len();
-            unread.drain(..consumed);
-            Ok(ControlFlow::Continue(()))
-        };
-
+    fn start_keys(&self, arguments: &[&str]) -> Result<Box<dyn Process + '_>> {
         let arguments = [&["keys"], arguments, &["--binary", "--epoch", self.epoch_argument()]].concat();
-        let notes = self.host.run_e2d(&arguments, "read the backups", &mut split).await?;
-        ensure!(unread.is_empty(), "the output of e2d is truncated");
-        Ok(notes)
+        self.host.start_e2d(&arguments, "read the backups")
     }
 
     fn dispatch(&self, record: &Record<'_>, each: Handler<'_>) -> Result<ControlFlow<()>> {
@@ -279,6 +256,54 @@ impl Backups {
         each(Moment { revision: record.revision, time }, event)?;
         Ok(ControlFlow::Continue(()))
     }
+}
+
+impl Log<'_> {
+    /// Calls `each` with the changes, oldest first. Returns the revision at which it stopped reading.
+    pub(crate) async fn read(self, each: Handler<'_>) -> Result<i64> {
+        let mut reached = 0;
+        let mut handle = |record: Record<'_>| {
+            reached = record.revision;
+            if self.until.is_some_and(|until| reached > until) {
+                return Ok(ControlFlow::Break(()));
+            }
+            self.backups.dispatch(&record, each)
+        };
+        let notes = read_records(self.process, &mut handle).await?;
+
+        if self.with_notes {
+            repeat(&notes);
+        }
+        Ok(reached)
+    }
+}
+
+/// Calls `each` with the records of an `e2d keys` command. Returns its notes.
+async fn read_records(
+    process: Box<dyn Process + '_>,
+    each: &mut dyn FnMut(Record<'_>) -> Result<ControlFlow<()>>,
+) -> Result<Vec<String>> {
+    let mut unread = Vec::new();
+    let mut split = |bytes: &[u8]| {
+        unread.extend(bytes);
+
+        let mut rest = unread.as_slice();
+        while let Some((record, following)) = Record::split(rest) {
+            if each(record)?.is_break() {
+                unread.clear();
+                return Ok(ControlFlow::Break(()));
+            }
+            rest = following;
+        }
+
+        let consumed = unread.len() - rest.len();
+        unread.drain(..consumed);
+        Ok(ControlFlow::Continue(()))
+    };
+
+    let notes = process.read(&mut split).await?;
+    ensure!(unread.is_empty(), "the output of e2d is truncated");
+    Ok(notes)
 }
 
 fn repeat(notes: &[String]) {

@@ -11,17 +11,18 @@ use tokio::time::Instant;
 pub type Reader<'a> = &'a mut dyn FnMut(&[u8]) -> Result<ControlFlow<()>>;
 
 pub trait Host {
-    /// Runs `e2d` on the cluster's backup store, with JSON output, in order to `action`. Returns its notes.
-    ///
-    /// If the command fails, the error is [`crate::Error::of_e2d`].
-    fn run_e2d<'a>(
-        &'a self,
-        arguments: &'a [&'a str],
-        action: &'a str,
-        reader: Reader<'a>,
-    ) -> LocalBoxFuture<'a, Result<Vec<String>>>;
+    /// Starts `e2d` on the cluster's backup store, with JSON output, in order to `action`.
+    fn start_e2d(&self, arguments: &[&str], action: &'static str) -> Result<Box<dyn Process + '_>>;
 
     fn start_progress(&self) -> Box<dyn Progress>;
+}
+
+/// A running `e2d` command. Dropping it ends the command.
+pub trait Process {
+    /// Reads its output, and returns its notes. If the command fails, the error is [`crate::Error::of_e2d`].
+    fn read<'a>(self: Box<Self>, reader: Reader<'a>) -> LocalBoxFuture<'a, Result<Vec<String>>>
+    where
+        Self: 'a;
 }
 
 /// Shows one wait, until it is dropped.

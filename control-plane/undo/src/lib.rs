@@ -41,7 +41,7 @@ pub use code::{Code, Error};
 pub use commands::{Commands, shell_command};
 pub use encryption::Keyring;
 pub use filter::Filter;
-pub use host::{Disks, Host, Progress, Reader};
+pub use host::{Disks, Host, Process, Progress, Reader};
 pub use name::{PREFIX, api_services_prefix, system_namespace_key};
 
 use commands::Window;

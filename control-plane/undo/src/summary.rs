@@ -109,8 +109,7 @@ async fn read_epoch(backups: &Backups, keyring: &Keyring, query: &Query<'_>, mut
 
     loop {
         let mut timeline = Timeline::new(keyring, start)?;
-        timeline.read_state_on_demand(backups).await?;
-        timeline.read_changes(backups, None, &|_| true).await?;
+        timeline.read_changed_objects(backups).await?;
 
         let Some(rollback) = timeline.rollback else {
             let place = backups.epoch.as_ref().map(|epoch| format!(" of epoch {epoch}")).unwrap_or_default();

@@ -8,7 +8,7 @@ mod deferred;
 pub(crate) mod fixture;
 pub(crate) mod graph;
 
-use crate::backups::{Backups, Event, LogQuery, Moment};
+use crate::backups::{Backups, Event, Log, LogQuery, Moment};
 use crate::change::edits::{self, Author};
 use crate::document::{self, quick};
 use crate::name::{CLAIMS, Name, PREFIX, SYSTEM_NAMESPACE, VOLUMES};
@@ -176,14 +176,21 @@ impl<'a> Timeline<'a> {
         until: Option<i64>,
         selects: Selects<'_>,
     ) -> Result<()> {
+        let log = self.start_log(backups, until)?;
+        self.read_log(log, until, selects).await
+    }
+
+    fn start_log<'b>(&self, backups: &'b Backups, until: Option<i64>) -> Result<Log<'b>> {
         let after = Some(Point::Revision(self.window.after));
+        backups.start_log(LogQuery { after, until, with_values: true, ..LogQuery::default() })
+    }
+
+    async fn read_log(&mut self, log: Log<'_>, until: Option<i64>, selects: Selects<'_>) -> Result<()> {
         let mut record = |moment, event: Event<'_>| match &event {
             Event::Put { name, .. } | Event::Delete(name) if !selects(name) => Ok(()),
             _ => self.record(moment, event),
         };
-
-        let query = LogQuery { after, until, with_values: true, ..LogQuery::default() };
-        let reached = backups.log(query, &mut record).await?;
+        let reached = log.read(&mut record).await?;
 
         self.window.until = reached.min(until.unwrap_or(reached));
         Ok(())

@@ -28,8 +28,14 @@ impl Deferred {
 }
 
 impl Timeline<'_> {
-    /// Like [`Self::read_state`], for a timeline that only classifies changes. It will lack the unchanged objects.
-    pub(crate) async fn read_state_on_demand(&mut self, backups: &Backups) -> Result<()> {
+    /// Reads all changes up to the latest backup, in order to classify them. The timeline lacks the unchanged objects.
+    pub(crate) async fn read_changed_objects(&mut self, backups: &Backups) -> Result<()> {
+        let log = self.start_log(backups, None)?;
+        self.read_state_on_demand(backups).await?;
+        self.read_log(log, None, &|_| true).await
+    }
+
+    async fn read_state_on_demand(&mut self, backups: &Backups) -> Result<()> {
         let revision = self.window.after;
         let mut add = |moment: Moment, event: Event<'_>| match event {
             Event::Put { name, stored, .. } if can_be_deferred(&name) => {

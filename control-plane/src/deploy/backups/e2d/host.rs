@@ -4,22 +4,27 @@ use super::{E2dCli, Report, notes, wait_with_progress};
 use crate::code::Code;
 use crate::support::progress::Progress;
 use anyhow::{Context as _, Result};
-use control_plane_undo::{Error, Host, Reader};
+use control_plane_undo::{Error, Host, Process, Reader};
 use futures_util::future::LocalBoxFuture;
 use std::pin::pin;
 use std::process::Output;
 use tokio::io::AsyncReadExt as _;
+use tokio::process::Child;
 
 const READ_BYTES: usize = 256 << 10;
+/// The most that Linux allows an unprivileged process by default.
+#[cfg(target_os = "linux")]
+const PIPE_BYTES: usize = 1 << 20;
+
+struct Running<'a> {
+    e2d: &'a E2dCli,
+    child: Child,
+    action: &'static str,
+}
 
 impl Host for E2dCli {
-    fn run_e2d<'a>(
-        &'a self,
-        arguments: &'a [&'a str],
-        action: &'a str,
-        reader: Reader<'a>,
-    ) -> LocalBoxFuture<'a, Result<Vec<String>>> {
-        Box::pin(self.stream(arguments, action, reader))
+    fn start_e2d(&self, arguments: &[&str], action: &'static str) -> Result<Box<dyn Process + '_>> {
+        Ok(Box::new(Running { e2d: self, child: self.spawn(arguments)?, action }))
     }
 
     fn start_progress(&self) -> Box<dyn control_plane_undo::Progress> {
@@ -37,10 +42,22 @@ impl control_plane_undo::Progress for Progress {
     }
 }
 
+impl Process for Running<'_> {
+    fn read<'a>(self: Box<Self>, reader: Reader<'a>) -> LocalBoxFuture<'a, Result<Vec<String>>>
+    where
+        Self: 'a,
+    {
+        Box::pin(self.e2d.stream(self.child, self.action, reader))
+    }
+}
+
 impl E2dCli {
-    async fn stream(&self, arguments: &[&str], action: &str, reader: Reader<'_>) -> Result<Vec<String>> {
-        let mut child = self.spawn(arguments)?;
+    async fn stream(&self, mut child: Child, action: &str, reader: Reader<'_>) -> Result<Vec<String>> {
         let mut stdout = child.stdout.take().context("e2d has no output")?;
+        // A larger pipe lets both processes run at once. It is only an optimization.
+        #[cfg(target_os = "linux")]
+        let _ = rustix::pipe::fcntl_setpipe_size(&stdout, PIPE_BYTES);
+
         let mut running = pin!(wait_with_progress(child, action));
 
         let mut outcome = None;

@@ -6,7 +6,7 @@ use crate::e2d_api::key_write::Operation;
 use crate::e2d_api::{ReadKeysReply, ReadKeysRequest, StoredKey, WriteKeysReply, WriteKeysRequest};
 use crate::etcd::{Etcd, Keys};
 use crate::name::{PREFIX, TEMPORARY_PREFIX};
-use crate::{Backups, Code, Disks, Error, Host, Keyring, Name, Progress, Reader, undo};
+use crate::{Backups, Code, Disks, Error, Host, Keyring, Name, Process, Progress, Reader, undo};
 use anyhow::Result;
 use e2d_terminal::exit::Exit;
 use futures_util::future::LocalBoxFuture;
@@ -232,19 +232,26 @@ fn encode(kind: u8, numbers: [i64; 3], key: &[u8], value: &[u8]) -> Vec<u8> {
 }
 
 impl Host for Services {
-    fn run_e2d<'a>(
-        &'a self,
-        arguments: &'a [&'a str],
-        _: &'a str,
-        reader: Reader<'a>,
-    ) -> LocalBoxFuture<'a, Result<Vec<String>>> {
-        let not_covered =
-            || Error::of_e2d("HistoryUnavailable", "the backups do not cover it".into(), None, Exit::Failed);
-        Box::pin(async move { reader(&self.e2d(arguments).ok_or_else(not_covered)?).map(|_| Vec::new()) })
+    fn start_e2d(&self, arguments: &[&str], _: &'static str) -> Result<Box<dyn Process + '_>> {
+        Ok(Box::new(Output(self.e2d(arguments))))
     }
 
     fn start_progress(&self) -> Box<dyn Progress> {
         Box::new(Silence)
+    }
+}
+
+/// `None` if the backups do not cover the request.
+struct Output(Option<Vec<u8>>);
+
+impl Process for Output {
+    fn read<'a>(self: Box<Self>, reader: Reader<'a>) -> LocalBoxFuture<'a, Result<Vec<String>>>
+    where
+        Self: 'a,
+    {
+        let not_covered =
+            || Error::of_e2d("HistoryUnavailable", "the backups do not cover it".into(), None, Exit::Failed);
+        Box::pin(async move { reader(&self.0.ok_or_else(not_covered)?).map(|_| Vec::new()) })
     }
 }
 
