@@ -65,6 +65,8 @@ pub(super) struct Driver {
     backups: BackupHealth,
     /// The operators who wait for a snapshot to start.
     queued: Vec<Request>,
+    /// The requests that arrived before the agent knew its role.
+    early: Vec<Request>,
     certificates: Vec<Certificate>,
     key_files: KeyFiles,
     key_problem: Option<Problem>,
@@ -98,6 +100,7 @@ impl Driver {
             store_pace,
             backups: BackupHealth::default(),
             queued: Vec::new(),
+            early: Vec::new(),
             certificates: Vec::new(),
             key_files: KeyFiles::read(&context.config),
             key_problem: None,
@@ -118,6 +121,7 @@ impl Driver {
         loop {
             self.read_clock();
             self.keep_house();
+            self.handle_early_requests();
 
             while let Some(step) = self.agent.next_step() {
                 // Writes must stop before anything else, such as the release of the lease.

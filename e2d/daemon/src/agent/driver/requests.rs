@@ -8,10 +8,22 @@ use crate::code::Code;
 use e2d_core::base::code::Code as CoreCode;
 use e2d_core::decision::action::Kind;
 use e2d_core::operator::RequestKind;
+use std::time::Duration;
+
+/// How long after its start an agent delays a request for a snapshot, if it does not know its role yet.
+const STARTUP_TIMEOUT: Duration = Duration::from_secs(30);
 
 impl Driver {
     pub(super) fn on_request(&mut self, request: Request) {
         self.queued.retain(|queued| !queued.answer.is_closed());
+        self.early.retain(|early| !early.answer.is_closed());
+
+        let must_wait = matches!(request.order, Operation::Save) && self.is_starting();
+        if must_wait && self.early.len() < REQUEST_QUEUE {
+            self.early.push(request);
+            return;
+        }
+
         if let Some(error) = self.refusal(&request.order) {
             let _ = request.answer.send(Err(error));
             return;
@@ -19,6 +31,26 @@ impl Driver {
 
         self.queued.push(request);
         self.agent.is_snapshot_requested = true;
+    }
+
+    pub(super) fn handle_early_requests(&mut self) {
+        if !self.is_starting() {
+            std::mem::take(&mut self.early).into_iter().for_each(|request| self.on_request(request));
+        }
+    }
+
+    /// Returns whether a new agent is still finding out whether it writes the backups.
+    fn is_starting(&self) -> bool {
+        let election = self.agent.election();
+        let has_role = self.can_write() || self.agent.other_writer().is_some();
+        let has_failed = self.outage.is_some() || election.error().is_some();
+
+        let is_new = self.context.engine.started.elapsed() < STARTUP_TIMEOUT;
+        is_new && !has_role && !has_failed && !self.agent.is_stopping()
+    }
+
+    fn can_write(&self) -> bool {
+        self.agent.election().term().is_some() && self.context.connection.borrow().is_some()
     }
 
     fn refusal(&self, operation: &Operation) -> Option<RequestError> {
@@ -33,7 +65,7 @@ impl Driver {
             let message = format!("this agent is a standby; run the command on the writer, {}", writer.name);
             return Some(RequestError::Refused(message).with_reason(Code::NotBackupWriter));
         }
-        if self.agent.election().term().is_none() || self.context.connection.borrow().is_none() {
+        if !self.can_write() {
             let message = "this agent cannot write backups now; see `e2d status`".to_owned();
             return Some(RequestError::Later(message).with_reason(Code::NotBackupWriter));
         }

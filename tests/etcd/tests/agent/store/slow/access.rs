@@ -4,6 +4,7 @@ use super::NO_DRILLS;
 use anyhow::{Result, ensure};
 use e2d_testkit::{LogGate, ProxyAction, run_command, wait_for};
 use e2d_tests_etcd::{Setup, Store, WAIT_TIMEOUT};
+use std::time::Duration;
 
 #[test]
 fn doctor_fails_if_only_the_agent_is_denied() -> Result<()> {
@@ -57,4 +58,19 @@ fn an_agent_that_cannot_read_the_lifecycle_rules_is_healthy_with_the_check_off()
     ensure!(report.contains("not checked, because of --snapshot-lifecycle off"), "{report}");
     ensure!(!report.contains("LifecycleRulesUnreadable"), "{report}");
     cluster.finish(&LogGate::new().allow("LifecycleRulesUnreadable", "the first agent reads the rules"))
+}
+
+#[test]
+fn a_snapshot_that_is_requested_during_the_start_waits_for_the_lease() -> Result<()> {
+    let mut cluster = Setup::new("agent_early_save", 1).store(Store::Bucket).plain()?;
+    cluster.base.s3_proxy()?.set_handler(|_| ProxyAction::Delay(Duration::from_millis(500)));
+    let revision = cluster.put("key", "1")?;
+
+    cluster.start_agent(1, &[NO_DRILLS])?;
+    let status = cluster.wait_for_status(1, "the admin socket", |_| true)?;
+    ensure!(status["role"] == "standby", "the agent has the lease too soon: {status}");
+
+    let receipt = cluster.via_agent(1, &["snapshot", "save"])?;
+    ensure!(receipt["revision"] == revision, "{receipt}");
+    cluster.finish(&LogGate::new())
 }
