@@ -11,6 +11,7 @@ use super::text::duration;
 use super::{certificates, full_disk, remedy};
 use crate::code::Code as Run;
 use crate::proto::{AGENT_WRITER, Condition, Health, Member, StatusReply, Store};
+use e2d_agent::Code as Agent;
 use e2d_core::base::code::Code as Core;
 use e2d_core::base::quorum;
 use jiff::Timestamp;
@@ -68,9 +69,15 @@ pub(crate) fn problems(reply: &StatusReply, now: Timestamp) -> Vec<Health> {
         health(DEGRADED, Core::HoldActive, message)
     }));
 
+    // The replica is a copy of the primary store, so it also fails if the agent cannot access that.
+    let has_lease_failed = reply.degraded.iter().any(|condition| has_code(condition, &[Agent::WriterLeaseFailed]));
+    let is_consequence = |problem: &Health| has_lease_failed && problem.reason == Run::ReplicaFailed.to_string();
+
     // Settings differ during any rolling change, so callers may tolerate that problem. It must not hide another.
     let settings_differ = Run::BackupSettingsDiffer.to_string();
-    problems.sort_by_key(|problem| (problem.state != UNAVAILABLE, problem.reason == settings_differ));
+    problems.sort_by_key(|problem| {
+        (problem.state != UNAVAILABLE, problem.reason == settings_differ, is_consequence(problem))
+    });
     problems
 }
 

@@ -202,6 +202,13 @@ fn differing_backup_settings_hide_no_other_problem() {
 }
 
 #[test]
+fn the_replica_is_not_blamed_for_a_failure_of_the_primary_store() {
+    let found = assess_after("condition=ReplicaFailed condition=WriterLeaseFailed");
+
+    assert_eq!(found.reason, "WriterLeaseFailed");
+}
+
+#[test]
 fn only_commands_for_this_node_get_its_flags() {
     assert_eq!(select_node("e2d resume", " --data-dir=d"), "e2d resume --data-dir=d");
     assert_eq!(select_node("e2d recover  # dry run", " --data-dir=d"), "e2d recover --data-dir=d  # dry run");
