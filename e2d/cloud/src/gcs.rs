@@ -3,10 +3,11 @@
 //! An object's version is its generation.
 
 mod credentials;
+mod errors;
 mod external_account;
 mod upload;
 
-use crate::failure::{Failure, Kind, Rejection};
+use crate::failure::{Failure, Kind};
 use crate::http::{self, Draft, Http, Payload, escape};
 use crate::service::{Convert, ListQuery, Listed, Listing, Service};
 use crate::variables::Variables;
@@ -14,7 +15,7 @@ use bytes::Bytes;
 use credentials::Credentials;
 use e2d_backup::store::{BoxFuture, Condition, StoreError, Version};
 use e2d_backup::transfer::{Parts, RangeResponse, range_header};
-use reqwest::{Method, Response, StatusCode};
+use reqwest::{Method, Response};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use std::num::NonZeroU64;
@@ -129,31 +130,10 @@ async fn parse<T: DeserializeOwned>(response: Response) -> Result<T, Failure> {
     serde_json::from_slice(&json).map_err(|error| Failure::invalid(format_args!("cannot parse the response: {error}")))
 }
 
-/// See the [status codes](https://cloud.google.com/storage/docs/json_api/v1/status-codes).
 async fn rejection(response: Response, not_found: Kind) -> Failure {
     let status = response.status();
     let body = http::document(response).await.unwrap_or_default();
-
-    // The error of a download is plain text.
-    let (code, message) = match serde_json::from_slice::<serde_json::Value>(&body) {
-        Ok(json) => {
-            let text = |pointer| json.pointer(pointer).and_then(|value| value.as_str()).unwrap_or_default().to_owned();
-            (text("/error/errors/0/reason"), text("/error/message"))
-        }
-        Err(_) => (String::new(), String::from_utf8_lossy(&body).into_owned()),
-    };
-
-    let kind = match (status, code.as_str()) {
-        (StatusCode::NOT_FOUND, _) => not_found,
-        (StatusCode::PRECONDITION_FAILED, "conditionNotMet" | "") => Kind::ConditionFailed,
-        // An organization's policy.
-        (StatusCode::PRECONDITION_FAILED, _) => Kind::Denied,
-        (StatusCode::FORBIDDEN, "rateLimitExceeded" | "userRateLimitExceeded") => Kind::Throttled,
-        (StatusCode::FORBIDDEN, "retentionPolicyNotMet" | "objectUnderActiveHold") => Kind::Immutable,
-        (StatusCode::FORBIDDEN, "forbidden" | "insufficientPermissions" | "") => Kind::Forbidden,
-        _ => Kind::of_status(status.as_u16()),
-    };
-    Failure::Rejected(Rejection { kind, status: status.as_u16(), code, message })
+    Failure::Rejected(errors::classify(status, &body, not_found))
 }
 
 impl Service for Gcs {

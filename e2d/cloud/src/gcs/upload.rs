@@ -31,12 +31,21 @@ struct Chunk {
     checksum: Option<u32>,
 }
 
-#[derive(Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Progress {
     /// The server has stored this many bytes.
     Stored(u64),
     /// The object exists, with this size.
     Complete(u64),
+}
+
+#[derive(Debug, PartialEq, Eq)]
+enum Step {
+    Done,
+    /// Send the rest of the chunk, from this offset in the object.
+    SendFrom(u64),
+    /// The server's position is outside of the chunk.
+    Lost,
 }
 
 pub(super) async fn upload(
@@ -70,6 +79,17 @@ pub(super) fn is_incomplete(response: &Response) -> bool {
 impl Chunk {
     fn end(&self) -> u64 {
         self.offset + self.bytes.len() as u64
+    }
+
+    fn next_step(&self, progress: Progress) -> Step {
+        let is_last = self.checksum.is_some();
+
+        match progress {
+            Progress::Complete(size_bytes) if size_bytes == self.end() && is_last => Step::Done,
+            Progress::Stored(stored) if stored == self.end() && !is_last => Step::Done,
+            Progress::Stored(stored) if (self.offset..=self.end()).contains(&stored) => Step::SendFrom(stored),
+            _ => Step::Lost,
+        }
     }
 
     /// Returns the `Content-Range` of the bytes from an offset in the object.
@@ -110,14 +130,11 @@ impl<'a> Session<'a> {
 
     /// The server may store only a part of what it receives.
     async fn resume(&self, chunk: &Chunk, mut progress: Progress) -> Result<(), Failure> {
-        let is_last = chunk.checksum.is_some();
-
         loop {
-            let start = match progress {
-                Progress::Complete(size_bytes) if size_bytes == chunk.end() && is_last => return Ok(()),
-                Progress::Stored(stored) if stored == chunk.end() && !is_last => return Ok(()),
-                Progress::Stored(stored) if (chunk.offset..=chunk.end()).contains(&stored) => stored,
-                _ => return Err(Failure::invalid("the server has lost the position of the upload")),
+            let start = match chunk.next_step(progress) {
+                Step::Done => return Ok(()),
+                Step::SendFrom(start) => start,
+                Step::Lost => return Err(Failure::invalid("the server has lost the position of the upload")),
             };
 
             let mut draft = self.request(chunk.content_range(start));
@@ -158,5 +175,30 @@ impl<'a> Session<'a> {
         let Some(range) = http::header(&response, "range") else { return Ok(Progress::Stored(0)) };
         let last = range.rsplit_once('-').and_then(|(_, last)| last.parse::<u64>().ok());
         last.map(|last| Progress::Stored(last + 1)).ok_or_else(|| Failure::invalid("the upload's range is invalid"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_chunk_is_resumed_only_from_a_position_inside_it() {
+        let middle = Chunk { offset: 10, bytes: Bytes::from_static(b"12345"), checksum: None };
+        let last = Chunk { offset: 10, bytes: middle.bytes.clone(), checksum: Some(0) };
+
+        for (progress, after_middle, after_last) in [
+            (Progress::Stored(9), Step::Lost, Step::Lost),
+            (Progress::Stored(10), Step::SendFrom(10), Step::SendFrom(10)),
+            (Progress::Stored(12), Step::SendFrom(12), Step::SendFrom(12)),
+            // An empty request completes the object.
+            (Progress::Stored(15), Step::Done, Step::SendFrom(15)),
+            (Progress::Stored(16), Step::Lost, Step::Lost),
+            (Progress::Complete(12), Step::Lost, Step::Lost),
+            (Progress::Complete(15), Step::Lost, Step::Done),
+        ] {
+            assert_eq!(middle.next_step(progress), after_middle, "{progress:?}");
+            assert_eq!(last.next_step(progress), after_last, "{progress:?}");
+        }
     }
 }

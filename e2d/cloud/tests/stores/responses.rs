@@ -155,6 +155,53 @@ async fn an_upload_to_gcs_resumes_where_the_server_says() -> Result<()> {
 }
 
 #[tokio::test]
+async fn a_discarded_upload_to_gcs_is_a_temporary_failure() -> Result<()> {
+    const OBJECT: &str = r#"{"name": "probe", "generation": "2"}"#;
+    let (mock, probes) = (Proxy::mock()?, Mutex::new(0));
+    mock.set_handler(move |request| {
+        if request.headers().contains_key("content-range") {
+            return ProxyAction::Reject(410);
+        }
+
+        let mut probes = probes.lock().unwrap();
+        *probes += 1;
+        match *probes {
+            2 | 3 => ProxyAction::Reject(412),
+            _ => ProxyAction::Respond(200, &[("location", "https://storage.invalid/upload?upload_id=1")], OBJECT),
+        }
+    });
+    let bytes = vec![0; (8 << 20) + 100];
+
+    let error = mocked(GCS, &mock)?.put_stream(&Key::new("large")?, &mut bytes.as_slice()).await.unwrap_err();
+
+    assert!(matches!(error, StoreError::Unreachable { .. }), "{error:?}");
+    assert!(chain(&error).contains("discarded the upload"), "{}", chain(&error));
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_listing_with_a_sas_token_has_its_api_version_in_the_url() -> Result<()> {
+    let mock = Proxy::mock()?;
+    mock.set_handler(|request| {
+        if request.uri().to_string().contains("api-version=") {
+            ProxyAction::Respond(200, &[], "<EnumerationResults><Blobs /></EnumerationResults>")
+        } else {
+            ProxyAction::Reject(400)
+        }
+    });
+    let variables = vec![
+        ("AZURE_STORAGE_ACCOUNT", "acme".to_owned()),
+        ("AZURE_STORAGE_ENDPOINT", mock.endpoint()),
+        ("AZURE_STORAGE_SAS_TOKEN", "sv=2019-12-12&sig=signature".to_owned()),
+    ];
+
+    let page = store(AZURE, variables, Link::default())?.list(&Prefix::default(), None, 1).await?;
+
+    assert!(page.entries.is_empty());
+    Ok(())
+}
+
+#[tokio::test]
 async fn missing_settings_are_named() -> Result<()> {
     let with_file = |path: &str| vec![("GOOGLE_APPLICATION_CREDENTIALS", path.to_owned())];
 

@@ -178,3 +178,15 @@ fn a_sas_token_in_the_url_is_refused_and_not_shown() {
         assert!(!output.stderr.contains("hunter2"), "{output:#?}");
     }
 }
+
+#[test]
+fn a_sas_token_in_the_source_of_an_import_is_not_shown() {
+    let (dir, clouds) = (scratch(), Clouds::start());
+    let store = format!("file://{}/", dir.path().display());
+
+    let arguments = ["snapshot", "import", "az://backups/?sv=1&sig=hunter2", "--snapshot-url", &store];
+    let output = clouds.run(dir.path(), &arguments, &[]);
+
+    assert!(output.stderr.contains("az://backups/"), "{output:#?}");
+    assert!(!output.stderr.contains("hunter2"), "{output:#?}");
+}
