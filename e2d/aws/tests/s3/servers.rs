@@ -13,6 +13,9 @@ mod slow {
     use std::sync::Arc;
     use tokio::io::AsyncRead;
 
+    /// A race can leave several closed connections in the pool.
+    const MAX_ATTEMPTS: usize = 8;
+
     type Reply<'a, T> = BoxFuture<'a, Result<T, StoreError>>;
 
     fn store(server: &StoreServer, prefix: &str) -> Result<Arc<dyn Store>> {
@@ -25,11 +28,12 @@ mod slow {
         Ok(Arc::new(S3Store::new(Bucket::new(&format!("{}/{prefix}", S3Server::BUCKET))?, options)))
     }
 
-    /// Takes a write with an unknown result for a lost race. The properties then fail if such a write was applied.
+    /// Repeats a write with an unknown result. If it was applied, the next attempt conflicts with it, and the
+    /// properties fail.
     #[derive(Debug)]
-    struct AmbiguousIsLost(Arc<dyn Store>);
+    struct RepeatsAmbiguous(Arc<dyn Store>);
 
-    impl Store for AmbiguousIsLost {
+    impl Store for RepeatsAmbiguous {
         fn describe(&self) -> String {
             self.0.describe()
         }
@@ -40,10 +44,13 @@ mod slow {
 
         fn put<'a>(&'a self, key: &'a Key, bytes: &'a [u8], condition: Condition) -> Reply<'a, Version> {
             Box::pin(async move {
-                match self.0.put(key, bytes, condition).await {
-                    Err(StoreError::Ambiguous { object, .. }) => Err(StoreError::Conflict { object }),
-                    other => other,
+                for _ in 1..MAX_ATTEMPTS {
+                    match self.0.put(key, bytes, condition.clone()).await {
+                        Err(StoreError::Ambiguous { .. }) => {}
+                        known => return known,
+                    }
                 }
+                self.0.put(key, bytes, condition).await
             })
         }
 
@@ -71,9 +78,9 @@ mod slow {
         let mut violations = Vec::new();
         for property in PROPERTIES.iter().filter(|property| !skipped.contains(&property.name)) {
             let mut handles: Handles = vec![store(&server, property.name)?, store(&server, property.name)?];
-            // Ceph answers some of the losers of a race with HTTP 500.
-            if kind == ServerKind::Ceph {
-                handles = handles.into_iter().map(|store| Arc::new(AmbiguousIsLost(store)) as _).collect();
+            // Ceph answers some of the losers of a race with HTTP 500. MinIO sometimes closes their connections.
+            if matches!(kind, ServerKind::Ceph | ServerKind::Minio) {
+                handles = handles.into_iter().map(|store| Arc::new(RepeatsAmbiguous(store)) as _).collect();
             }
 
             violations.extend((property.check)(handles).await.context(property.name).err());
@@ -100,9 +107,10 @@ mod slow {
         check_conformance(ServerKind::SeaweedFs, &skipped).await
     }
 
+    /// It can acknowledge both a delete and a concurrent replacement, and keep the object.
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
     async fn ceph_passes_the_conformance_suite() -> Result<()> {
-        check_conformance(ServerKind::Ceph, &[]).await
+        check_conformance(ServerKind::Ceph, &["a_deleted_object_is_not_replaced"]).await
     }
 
     #[tokio::test]
