@@ -26,9 +26,14 @@ impl Engine {
         // expired.
         let object = lineage::read(&**store).await?.ok_or("the lineage object is missing")?;
         let (lineage, _) = Lineage::decode(&object.bytes)?;
-        if (lineage.lineage, lineage.claim.nonce) != (membership.lineage, membership.claim) {
-            return Err("a new epoch has started".into());
+        if lineage.lineage != membership.lineage {
+            return Err("the backup store has another lineage now".into());
         }
+        if lineage.claim.nonce != membership.claim {
+            tracing::info!("skipped pruning, because a new epoch has started");
+            return Ok(());
+        }
+
         let now = pruner.retention_time(&contents, &lineage, jiff::Timestamp::now(), world.policy.archive_interval);
         let found = pruner.prune(store, &contents, &lineage, now, &self.site.keep).await?;
         if !found.is_empty() {
