@@ -34,8 +34,12 @@ impl Driver {
     }
 
     pub(super) fn handle_early_requests(&mut self) {
-        if !self.is_starting() {
-            std::mem::take(&mut self.early).into_iter().for_each(|request| self.on_request(request));
+        if self.is_starting() {
+            return;
+        }
+
+        for request in std::mem::take(&mut self.early) {
+            self.on_request(request);
         }
     }
 
