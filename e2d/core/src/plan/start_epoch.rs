@@ -246,7 +246,12 @@ fn start(world: &World, lineage: &Lineage, initial_member: &InitialMember, gate:
     let opened = world.state.opened || gate == Gate::Open;
     let is_start_recorded = world.state.start > 0 && world.state.ran && world.state.opened == opened;
     if !is_start_recorded {
-        let state = State { start: world.state.start.max(1), ran: true, opened, ..world.state.clone() };
+        // An image from during the check looks like a disk that never ran. With another counter and check, the peers
+        // can tell the two apart.
+        let checks_again = needs_check && !world.state.ran && lineage.claim.kind == ClaimKind::Birth;
+        let start = if checks_again { world.state.start.saturating_add(1) } else { world.state.start.max(1) };
+
+        let state = State { start, ran: true, opened, ..world.state.clone() };
         return Verdict::Act(Action::Remember(Box::new(state)));
     }
 
