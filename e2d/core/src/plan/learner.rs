@@ -93,7 +93,11 @@ fn start_failure(world: &World, learner: &Member, node: Option<NodeId>) -> Optio
     let at_learner_url = world
         .peer_states()
         .find(|(node, peer_state)| peer_state.peer_url == learner.peer_url && address::may_take_slot(world, *node));
+
+    // A force-deleted Pod can keep running beside the successor to its name.
+    let may_still_run = world.advertises_name() && !safety::may_be_dead(world, learner);
     if let Some((other, reported)) = at_learner_url
+        && !may_still_run
         && Some(other) != node
         && reported.is_empty()
     {
