@@ -11,7 +11,7 @@
 {{- end }}
 {{- if not .Values.gossipSecret }}
   {{- $command = append $command "--gossip-key" }}
-  {{- $secrets = append $secrets "gossip" }}
+  {{- $secrets = concat $secrets (list "gossip" "gossip-created") }}
 {{- end }}
 
 {{- if $secrets }}

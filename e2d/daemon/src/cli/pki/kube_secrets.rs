@@ -94,7 +94,8 @@ fn plan_failure(error: PlanError) -> Failure {
     let (hint, code) = match error {
         PlanError::Issue(_) => return failure(Code::CertificateIssueFailed)(error),
         PlanError::GossipKeyLost { .. } => (
-            "restore the Secret from your copy, or from /etc/e2d/gossip/gossip.key in a Pod that has not restarted",
+            "restore the Secret from your copy, or from /etc/e2d/gossip/gossip.key in a Pod that has not restarted; \
+             for a new cluster with an empty store, delete its other Secrets too",
             RunCode::GossipKeyInvalid.to_string(),
         ),
         PlanError::CaLost { .. } | PlanError::CaUnusable { .. } => (

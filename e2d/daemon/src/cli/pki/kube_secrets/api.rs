@@ -45,8 +45,8 @@ impl SecretsApi {
         let port = variable("KUBERNETES_SERVICE_PORT")?;
         let url = format!("https://{host}:{port}/api/v1/namespaces/{}/secrets", account_file("namespace")?);
 
-        let authorities = Certificate::from_pem_bundle(account_file("ca.crt")?.as_bytes())?;
-        let client = Client::builder().tls_certs_only(authorities).no_proxy().timeout(TIMEOUT).build()?;
+        let cas = Certificate::from_pem_bundle(account_file("ca.crt")?.as_bytes())?;
+        let client = Client::builder().tls_certs_only(cas).no_proxy().timeout(TIMEOUT).build()?;
         Ok(Self { client, url, token: account_file("token")?.into() })
     }
 

@@ -12,6 +12,8 @@ pub(super) type Entries = BTreeMap<String, Zeroizing<String>>;
 pub(super) type Secrets = BTreeMap<String, Entries>;
 
 const GOSSIP: &str = "gossip";
+/// Shows that a gossip key was created, where there is no CA to show it.
+const MARKER: &str = "gossip-created";
 const CA: &str = "ca";
 const MEMBERS: &str = "tls";
 const CLIENT: &str = "client";
@@ -26,9 +28,9 @@ pub(super) struct Wanted<'a> {
 #[derive(Debug, thiserror::Error)]
 pub(super) enum PlanError {
     #[error(
-        "the Secret {gossip} is missing, but {ca} exists; a new gossip key would be refused by the cluster's store"
+        "the Secret {gossip} is missing, but {later} exists; a new gossip key would be refused by the cluster's store"
     )]
-    GossipKeyLost { gossip: String, ca: String },
+    GossipKeyLost { gossip: String, later: String },
     #[error("the Secret {ca} is missing, but {issued} has a certificate that a new CA would not trust")]
     CaLost { ca: String, issued: String },
     #[error("the Secret {name} has no usable ca.crt and ca.key")]
@@ -44,9 +46,9 @@ impl Wanted<'_> {
 
     /// Returns the Secrets' names, in the order in which they must be written.
     pub(super) fn names(&self) -> Vec<String> {
-        let gossip = self.gossip_key.then_some(GOSSIP);
-        let certificates = self.hosts.map(|_| [CA, MEMBERS, CLIENT]);
-        gossip.into_iter().chain(certificates.into_iter().flatten()).map(|suffix| self.name(suffix)).collect()
+        let gossip = self.gossip_key.then_some(&GOSSIP);
+        let later: &[&str] = if self.hosts.is_some() { &[CA, MEMBERS, CLIENT] } else { &[MARKER] };
+        gossip.into_iter().chain(later).map(|suffix| self.name(suffix)).collect()
     }
 }
 
@@ -55,24 +57,31 @@ pub(super) fn plan(wanted: &Wanted<'_>, existing: &Secrets, now: Timestamp) -> R
     let mut writes = Secrets::new();
 
     if wanted.gossip_key && !existing.contains_key(&wanted.name(GOSSIP)) {
-        // The key is written before the CA, so it has been deleted.
-        if existing.contains_key(&wanted.name(CA)) {
-            return Err(PlanError::GossipKeyLost { gossip: wanted.name(GOSSIP), ca: wanted.name(CA) });
+        // The key is written before these, so it has been deleted.
+        let mut later = [CA, MARKER].into_iter().map(|suffix| wanted.name(suffix));
+        if let Some(later) = later.find(|name| existing.contains_key(name)) {
+            return Err(PlanError::GossipKeyLost { gossip: wanted.name(GOSSIP), later });
         }
 
         let key = Base64::encode_string(&*Zeroizing::new(rand::random::<[u8; 32]>()));
         writes.insert(wanted.name(GOSSIP), [("gossip.key".to_owned(), key.into())].into());
     }
 
-    let Some(hosts) = wanted.hosts else { return Ok(writes) };
-    let authority = match existing.get(&wanted.name(CA)) {
+    let Some(hosts) = wanted.hosts else {
+        if !existing.contains_key(&wanted.name(MARKER)) {
+            writes.insert(wanted.name(MARKER), Entries::new());
+        }
+        return Ok(writes);
+    };
+
+    let ca_entries = match existing.get(&wanted.name(CA)) {
         Some(entries) => entries.clone(),
         None => writes.entry(wanted.name(CA)).or_insert(new_ca(wanted, existing, now)?).clone(),
     };
 
     // During a rotation, this has the certificates of two CAs.
-    let trusted = entry(&authority, "ca.crt");
-    let ca = Ca::from_pem(trusted.as_bytes(), entry(&authority, "ca.key").as_bytes())
+    let trusted = entry(&ca_entries, "ca.crt");
+    let ca = Ca::from_pem(trusted.as_bytes(), entry(&ca_entries, "ca.key").as_bytes())
         .map_err(|source| PlanError::CaUnusable { name: wanted.name(CA), source })?;
 
     for leaf in leaves(hosts) {
@@ -178,6 +187,18 @@ mod tests {
         secrets.remove("etcd-gossip");
 
         assert!(matches!(plan_for("etcd", &secrets, day(1)), Err(PlanError::GossipKeyLost { .. })));
+    }
+
+    #[test]
+    fn a_deleted_gossip_key_is_noticed_without_a_ca() {
+        let wanted = Wanted { prefix: "etcd", gossip_key: true, hosts: None };
+        let mut secrets = plan(&wanted, &Secrets::new(), day(0)).unwrap();
+        assert_eq!(secrets.keys().cloned().collect::<Vec<_>>(), wanted.names());
+        assert!(plan(&wanted, &secrets, day(1)).unwrap().is_empty());
+
+        secrets.remove("etcd-gossip");
+
+        assert!(matches!(plan(&wanted, &secrets, day(1)), Err(PlanError::GossipKeyLost { .. })));
     }
 
     #[test]
