@@ -3,6 +3,7 @@
 //! Observations are timestamped. `None` means not observed, and no decision may treat it as an answer.
 
 mod cloud;
+mod copies;
 mod crashes;
 mod disk;
 mod epoch_end;
@@ -17,6 +18,7 @@ mod store;
 
 pub(crate) use cloud::Unproved;
 pub use cloud::{Cloud, InstanceState};
+pub(crate) use copies::{FencedProcess, Processes, ServingProcess};
 pub use crashes::Crashes;
 pub use disk::{DataDir, DiskData};
 pub use epoch_end::{Challenge, EpochEnd, LivenessRecord};

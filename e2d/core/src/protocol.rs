@@ -4,6 +4,7 @@
 pub mod audit;
 pub mod backlog;
 pub mod cloud;
+pub mod copies;
 pub mod divergence;
 pub mod growth;
 pub mod hold;

@@ -1,6 +1,7 @@
 //! Observations that decide whether an epoch may end, and which data the next epoch starts from.
 
 use super::StorePollError;
+use super::copies::Processes;
 use super::extension::Extension;
 use crate::base::id::{ClusterId, NodeId, Revision, SnapshotId};
 use crate::base::time::Moment;
@@ -24,6 +25,9 @@ pub struct LivenessRecord {
     /// The kernel boot ID under which each member last ran.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub kernel_boots: BTreeMap<NodeId, Fingerprint>,
+    /// The processes that have served as each member with a name.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) processes: BTreeMap<NodeId, Processes>,
 }
 
 /// One node's request that members prove they are still running, because new machines have taken their addresses.

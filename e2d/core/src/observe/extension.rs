@@ -1,5 +1,6 @@
 //! The extension point of [`World`], whose public fields are fixed by the released API. New observations go here.
 
+use super::copies::Copies;
 use super::names::Names;
 use super::{Version, World};
 use crate::base::id::{ClusterId, NodeId, Revision};
@@ -13,6 +14,7 @@ pub(crate) struct Extension {
     pub(crate) local: NodeDetails,
     pub(crate) peers: BTreeMap<NodeId, NodeDetails>,
     pub(super) names: Names,
+    pub(crate) copies: Copies,
     /// When e2d was asked to shut down.
     pub(crate) stopping_since: Option<Moment>,
     /// The highest revision in any of a cluster's backups at the last poll, whether or not it can be restored.

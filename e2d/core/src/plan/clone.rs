@@ -5,7 +5,7 @@
 //! does not start while a peer has the same member ID.
 //!
 //! Two copies can have the same DNS name. Neither is then the original: both stop etcd, and keep their data until one is
-//! gone.
+//! gone. If they share only the backup store, one fences the other there (see [`copies`]).
 //!
 //! Limitation: such duplicates are detected through gossip. If both start at the same moment, both run until one reads
 //! etcd's member list.
@@ -15,6 +15,7 @@ use crate::decision::reason::Reason;
 use crate::decision::safety;
 use crate::decision::verdict::Verdict;
 use crate::observe::{DataDir, Gate, World};
+use crate::protocol::copies;
 use crate::protocol::query::membership;
 use crate::protocol::step::{retire, startup};
 use crate::state::local_state::{Membership, Phase};
@@ -33,6 +34,13 @@ const ABSENCE_BEFORE_START: Duration = Duration::from_secs(10);
 /// decides in a later planning round whether to retire, which quarantines its data and gives it a new node ID.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
+    if let Some(other) = copies::fenced_by(world) {
+        return match world.runs() {
+            Some(_) => Verdict::Act(Action::Stop { why: StopReason::Cloned(other) }),
+            None => Verdict::Wait(Reason::Cloned(other.to_string())),
+        };
+    }
+
     // `clone_at` is the address of a peer that gossips this node's ID. Without one, a peer may still share its member
     // ID.
     let Some(other) = current_clone(world) else { return check_duplicate_member(world) };

@@ -7,6 +7,7 @@ use crate::decision::action::Action;
 use crate::decision::reason::Reason;
 use crate::decision::verdict::Verdict;
 use crate::observe::{StoreView, World};
+use crate::protocol::copies;
 use crate::protocol::query::backup;
 use crate::state::lineage::Lineage;
 use crate::state::local_state::Membership;
@@ -17,6 +18,12 @@ use crate::state::local_state::Membership;
 pub fn consider(world: &World) -> Verdict {
     if let Some(reason) = backup::suspension(world) {
         return Verdict::Wait(reason);
+    }
+
+    // Followers report this too. An unreadable store has its own report.
+    let has_backups = !world.policy.archive_interval.is_zero() && world.store_view().is_some();
+    if has_backups && copies::is_check_pending(world) {
+        return Verdict::Wait(Reason::Settling);
     }
 
     if !backup::is_writer(world) || world.status().is_none() {

@@ -18,6 +18,7 @@ use crate::base::time::Moment;
 use crate::decision::reason::Reason;
 use crate::decision::safety;
 use crate::observe::{LivenessSeen, StorePollError, World};
+use crate::protocol::copies::{self, Registration};
 use crate::protocol::query::{challenge, membership};
 use crate::state::lineage::{Lineage, LineageState};
 use crate::state::local_state::Phase;
@@ -53,6 +54,7 @@ pub struct Duty {
     kernel_boot: Option<Fingerprint>,
     /// For each suspect, the kernel boot ID of a node that has its address and machine ID.
     successor_kernels: BTreeMap<NodeId, Fingerprint>,
+    registration: Option<Registration>,
 }
 
 /// Describes what this node does each time it polls the liveness record, an object in the backup store.
@@ -64,12 +66,12 @@ pub struct Duty {
 ///   it extends them instead.
 /// * A node that sees no quorum *challenges* the unreachable members whose only proof of loss is such a new machine.
 ///
-/// Returns `None` if this node need not poll: it has neither role, has no backup store or node ID, or knows no epoch that
-/// is live or pausing.
+/// Returns `None` if this node need not poll: it has neither role, is a fenced copy, has no backup store or node ID, or
+/// knows no epoch that is live or pausing.
 #[must_use]
 pub fn duty(world: &World) -> Option<Duty> {
     let lineage = world.lineage()?;
-    if !world.policy.has_store || !can_be_challenged(lineage) {
+    if !world.policy.has_store || !can_be_challenged(lineage) || copies::fenced_by(world).is_some() {
         return None;
     }
 
@@ -79,6 +81,7 @@ pub fn duty(world: &World) -> Option<Duty> {
         membership.is_some_and(|membership| membership::moved_from(world, &membership).is_none());
     let is_retired = world.state.phase == Phase::Abandoned;
     let is_member = is_member_at_own_address && !is_retired;
+    let registration = copies::registration(world).filter(|_| is_member);
 
     let replaced_members = if world.stopping { Vec::new() } else { challenge::suspects(world, lineage) };
     let suspects: BTreeSet<NodeId> = replaced_members.iter().filter_map(|member| member.node).collect();
@@ -89,7 +92,8 @@ pub fn duty(world: &World) -> Option<Duty> {
 
     // Poll faster while this node's challenge is undecided, because a restore waits for the result.
     let awaits_answers = is_challenger && is_pending(world, &[]);
-    let poll_interval = if awaits_answers { CHALLENGER_POLL_INTERVAL } else { MEMBER_POLL_INTERVAL };
+    let may_be_copy = registration.is_some() && world.extension().copies.queued_since.is_some();
+    let poll_interval = if awaits_answers || may_be_copy { CHALLENGER_POLL_INTERVAL } else { MEMBER_POLL_INTERVAL };
 
     // Prefer the saved cluster ID, because deriving it from the lineage takes several hashes.
     let cluster = match membership {
@@ -121,6 +125,7 @@ pub fn duty(world: &World) -> Option<Duty> {
         every: poll_interval,
         kernel_boot,
         successor_kernels,
+        registration,
     })
 }
 
@@ -159,6 +164,10 @@ impl Duty {
             if let Some(boot_id) = self.kernel_boot {
                 record.kernel_boots.insert(self.node, boot_id);
             }
+        }
+
+        if let Some(registration) = &self.registration {
+            registration.apply(self.node, &mut record);
         }
 
         if self.extends && !record.shutdowns.contains(&self.node) {
@@ -201,7 +210,12 @@ impl Duty {
 #[must_use]
 pub fn with_shutdown(world: &World, revision: Revision, stored: &LivenessRecord) -> Option<LivenessRecord> {
     let (lineage, node) = world.lineage().zip(world.node())?;
+    if copies::fenced_by(world).is_some() {
+        return None;
+    }
+
     let mut record = stored.clone();
+    copies::deregister(&mut record, node, world.me.boot);
     if record.shutdowns.len() >= MAX_ENTRIES {
         record.shutdowns.retain(|other| lineage.stored_member(*other).is_some());
     }
@@ -214,6 +228,8 @@ pub fn with_shutdown(world: &World, revision: Revision, stored: &LivenessRecord)
 impl World {
     /// Applies a poll of a cluster's liveness record that started at `at`. The record includes this node's own update.
     pub fn observe_liveness(&mut self, cluster: ClusterId, at: Moment, poll: Result<LivenessRecord, StorePollError>) {
+        copies::observe(self, poll.as_ref().ok());
+
         self.epoch_end.liveness_error = poll.as_ref().err().cloned();
         let (node, now) = (self.node(), self.now);
         let Ok(record) = poll else {

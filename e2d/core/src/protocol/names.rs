@@ -9,12 +9,15 @@ use crate::protocol::query::membership;
 use crate::state::node_state::{Invitation, NodeState};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
-use std::net::IpAddr;
+use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
 /// Three lookups fit into the time for which an answer is valid.
 const SETTLED_INTERVAL: Duration = Duration::from_secs(3);
 const UNCONFIRMED_INTERVAL: Duration = Duration::from_millis(250);
+const SEED_INTERVAL: Duration = Duration::from_secs(10);
+/// Gossip limits the size of a node's state.
+const MAX_REACHED_SEEDS: usize = 16;
 
 /// What the daemon must resolve, and report with [`World::observe_name`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -46,6 +49,22 @@ pub fn lookups(world: &World) -> Lookups {
     let is_settled = peer_obstacles(world).next().is_none() && join_obstacle(world).is_none();
     let every = if is_settled { SETTLED_INTERVAL } else { UNCONFIRMED_INTERVAL };
     Lookups { names: of_peers.chain(invited).map(str::to_owned).collect(), every }
+}
+
+/// Returns how often to resolve the seeds. A node with a name has no other way to find a member that has moved.
+#[must_use]
+pub fn seed_interval(has_name: bool, live_nodes: usize, size: usize) -> Duration {
+    if has_name && live_nodes < size { UNCONFIRMED_INTERVAL } else { SEED_INTERVAL }
+}
+
+/// Returns the live peers at the addresses of this node's seeds. If there are too many, members come first.
+#[must_use]
+pub fn reached_seeds(world: &World, seeds: &BTreeSet<SocketAddr>) -> BTreeSet<NodeId> {
+    let at_seeds = world.live_peers().filter(|(_, peer)| seeds.contains(&peer.addr));
+    let (members, spares): (Vec<_>, Vec<_>) =
+        at_seeds.partition(|(_, peer)| peer.word.as_ref().is_some_and(|state| state.place.is_some()));
+
+    members.into_iter().chain(spares).map(|(node, _)| node).take(MAX_REACHED_SEEDS).collect()
 }
 
 pub fn peer_obstacles(world: &World) -> impl Iterator<Item = Obstacle> {

@@ -3,13 +3,14 @@
 use crate::base::id::Revision;
 use crate::base::quorum;
 use crate::observe::World;
+use crate::protocol::copies;
 use crate::protocol::query::membership::lacks_lineage;
 use crate::protocol::query::{backup, deltas, health};
 use crate::state::lineage::Lineage;
 use crate::state::local_state::{Membership, Phase};
 
 /// Returns the membership whose writes must be restorable before e2d exits; `None` if this node has served none, its
-/// epoch has ended, or snapshots are turned off.
+/// epoch has ended, it is a fenced copy, or snapshots are turned off.
 #[must_use]
 pub fn duty(world: &World) -> Option<Membership> {
     let membership = served_membership(world)?;
@@ -32,7 +33,7 @@ pub fn adopted_duty(world: &World, stored: &Lineage) -> Option<Membership> {
 fn served_membership(world: &World) -> Option<Membership> {
     let takes_snapshots = world.policy.has_store && !world.policy.archive_interval.is_zero();
     let has_served = world.state.opened && matches!(world.state.phase, Phase::Founding | Phase::Member);
-    world.state.place.filter(|_| takes_snapshots && has_served)
+    world.state.place.filter(|_| takes_snapshots && has_served && copies::fenced_by(world).is_none())
 }
 
 /// Returns the last revision that this node knows to be restorable.
@@ -55,9 +56,9 @@ pub fn snapshot_obstacle(world: &World, contradicts_deltas: bool) -> Option<&'st
         return Some("the members' data differs");
     }
 
-    // A sole voter's history is the cluster's, even after a rollback.
-    let has_other_voters = health::voters(world).count() > 1;
-    (contradicts_deltas && has_other_voters).then_some("this member's data differs from the stored deltas")
+    // A sole voter's history is the cluster's, even after a rollback, unless it is a copy.
+    let may_have_others = health::voters(world).count() > 1 || copies::is_check_pending(world);
+    (contradicts_deltas && may_have_others).then_some("this member's data differs from the stored deltas")
 }
 
 /// Returns whether the voters that are not known to be stopping have quorum.

@@ -11,6 +11,7 @@ mod bootstrap_votes;
 mod challenges;
 mod choices;
 mod codes;
+mod copies;
 mod coverage;
 mod defrag_and_nospace;
 mod deltas;

@@ -187,3 +187,17 @@ fn stored_size_replaces_a_copy_relayed_by_an_older_e2d() {
     world.on_cluster_state_saved(*saved);
     assert_eq!(world.size(), 5);
 }
+
+/// A `StatefulSet` can drop only its last Pods.
+#[test]
+fn members_with_names_leave_from_the_last_name_even_if_it_leads() {
+    let mut world = cluster(3, 0);
+    world.local_details_mut().advertises_name = true;
+    for (member, ordinal) in world.etcd.members.as_mut().unwrap().value.iter_mut().zip([2, 0, 1]) {
+        member.peer_url = format!("http://etcd-{ordinal}.etcd:2380");
+    }
+
+    let preview = submit(&mut world, &Change::Size(1));
+
+    assert_eq!(preview.leaving, [node(1), node(3)]);
+}

@@ -14,6 +14,7 @@ use e2d_core::observe::World;
 use e2d_core::plan::{Plan, node_state};
 use e2d_core::protocol::divergence::HashReport;
 use e2d_core::protocol::hold::HoldRequest;
+use e2d_core::protocol::names;
 use e2d_core::protocol::startup_check::{self, StartupReply, StartupRequest};
 use e2d_core::state::lineage::Lineage;
 use e2d_core::state::node_details::NodeDetails;
@@ -38,9 +39,7 @@ const HOLD: u8 = 3;
 const HASH: u8 = 4;
 /// The timeout and retry interval of startup checks.
 const STARTUP_CHECK_TIMEOUT: Duration = Duration::from_secs(2);
-/// How often seed hostnames are resolved.
-const RESOLVE_INTERVAL: Duration = Duration::from_secs(10);
-/// Replaces both intervals while a member with a name waits for its peers, whose addresses it cannot know in advance.
+/// The retry interval while a member with a name waits for its peers, whose addresses it cannot know in advance.
 const NAMED_RETRY_INTERVAL: Duration = Duration::from_millis(250);
 
 /// The reconciler's handle to gossip.
@@ -378,9 +377,7 @@ fn configured_seeds(context: &Context, resolved: &ResolvedSeeds) -> BTreeSet<Soc
 
 fn resolve_interval(context: &Context, view: &View) -> Duration {
     let live_nodes = 1 + view.peers.iter().filter(|status| status.state == State::Alive).count();
-    let lacks_members = live_nodes < context.policy.size;
-
-    if lacks_members && context.config.network.name().is_some() { NAMED_RETRY_INTERVAL } else { RESOLVE_INTERVAL }
+    names::seed_interval(context.config.network.name().is_some(), live_nodes, context.policy.size)
 }
 
 /// Looks up a seed's host name. If that fails, the seed keeps its previous addresses.

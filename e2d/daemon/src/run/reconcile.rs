@@ -143,6 +143,7 @@ impl Reconciler {
         let StateFiles { identity, state, recall, hold } = files;
         let mut world = World::new(context.now(), context.policy.clone(), context.me.clone(), identity, state, recall);
         *world.local_details_mut() = details::at_startup(&context);
+        world.observe_gossip_address(context.config.network.gossip());
 
         // A previous e2d process left etcd running, and the executor has adopted it.
         if let Some(child) = executor.child() {

@@ -3,7 +3,7 @@
 //! Only advice that depends on run-time values is here. The rest is in `codes.toml`.
 
 use super::remedy::{self, Row};
-use super::waits::{Blocked, replica_restore_flags};
+use super::waits::{Blocked, explain, replica_restore_flags};
 use e2d_core::base::id::{Epoch, LineageId, NodeId};
 use e2d_core::base::quorum;
 use e2d_core::decision::reason::Reason;
@@ -105,7 +105,10 @@ fn remedies(world: &World, reason: &Reason) -> Vec<String> {
 
         // Its message has the next step. The advice of its code, to start the other members, would not help.
         Reason::ArchiveIsAhead { .. } => Vec::new(),
-        _ => remedy::of(&reason.code().to_string()).filter(|row| row.advice).map(Row::step).into_iter().collect(),
+        _ => {
+            let (code, _) = explain(world, reason);
+            remedy::of(&code).filter(|row| row.advice).map(Row::step).into_iter().collect()
+        }
     }
 }
 

@@ -20,6 +20,8 @@ pub(crate) enum Code {
     MembersMissing,
     NameUnconfirmed,
     NodeOfOtherCluster,
+    CopyCheckPending,
+    CopyFenced,
     RestoreAbandoned,
     CorruptAlarmStuck,
     DeltasStalled,

@@ -6,7 +6,7 @@ use e2d_core::base::id::NodeId;
 use e2d_core::decision::reason::Reason;
 use e2d_core::observe::World;
 use e2d_core::plan::import;
-use e2d_core::protocol::names;
+use e2d_core::protocol::{copies, liveness, names};
 use e2d_core::state::node_details::BootstrapVeto;
 
 /// A node's objection to an empty cluster (S2).
@@ -65,6 +65,10 @@ pub(crate) fn explain(world: &World, reason: &Reason) -> (String, String) {
         return (StatusCode::NameUnconfirmed.to_string(), message);
     }
 
+    if let Some((code, message)) = copy_behind(world, reason) {
+        return (code.to_string(), message);
+    }
+
     match Blocked::behind(world, reason) {
         Some(blocked) => (Code::BootstrapBlocked.to_string(), blocked.message()),
         None => (reason.code().to_string(), reason.to_string()),
@@ -84,6 +88,31 @@ fn name_behind(world: &World, reason: &Reason) -> Option<String> {
         }
         Reason::Settling => {
             Some(format!("etcd joins once each member's name has its own address: {}", names::join_obstacle(world)?))
+        }
+        _ => None,
+    }
+}
+
+/// Describes a wait for another process that the backup store lists as this member.
+fn copy_behind(world: &World, reason: &Reason) -> Option<(StatusCode, String)> {
+    match reason {
+        Reason::Cloned(_) => {
+            let message = format!(
+                "etcd stays stopped, because the process at {} has served as this member with the same backup store; \
+                 one of the two disks is a copy",
+                copies::fenced_by(world)?
+            );
+            Some((StatusCode::CopyFenced, message))
+        }
+        Reason::Settling if world.serves() && copies::is_check_pending(world) => {
+            let message = match copies::check_error(world) {
+                Some(error) => format!("backups wait until this member can register in the backup store: {error}"),
+                None => format!(
+                    "backups wait for about {} s, in case the members' previous processes still run elsewhere",
+                    liveness::TIMEOUT.as_secs()
+                ),
+            };
+            Some((StatusCode::CopyCheckPending, message))
         }
         _ => None,
     }

@@ -2,8 +2,8 @@
 
 use crate::log_gate;
 use anyhow::{Result, ensure};
-use e2d_testkit::run_command;
-use e2d_tests_etcd::{Cluster, Setup, key_file};
+use e2d_testkit::{run_command, wait_for};
+use e2d_tests_etcd::{Cluster, Setup, WAIT_TIMEOUT, key_file};
 use std::collections::BTreeSet;
 use std::process::Command;
 use std::time::{Duration, Instant};
@@ -136,6 +136,49 @@ fn a_member_and_its_copy_under_one_name_both_wait_until_one_is_gone() -> Result<
     ensure!(cluster.quarantined(1)?.is_empty(), "the original lost its data");
     cluster.assert_no_loss("beside a copy")?;
     cluster.finish(&log_gate().allow("GossipDuplicateNode", "a copy of a disk runs"))
+}
+
+/// S1 S31: the copy has the same names, keys and store, as a namespace restored into another Kubernetes cluster has.
+#[test]
+fn a_copy_of_all_volumes_in_another_network_is_fenced_through_the_store() -> Result<()> {
+    let (mut original, members) = bootstrap(Setup::new("names_original", 3).snapshot_interval("1h"))?;
+    original.wait_for_first_snapshot()?;
+    let mut copy = Setup::new("names_copy", 3).build()?;
+    copy.set_store_dir(&original.dir().join("store"));
+
+    for machine in INITIAL {
+        original.freeze(machine)?;
+        let mut cp = Command::new("cp");
+        cp.args(["--archive", "--no-target-directory"]).arg(original.data_dir(machine)).arg(copy.data_dir(machine));
+        run_command(&mut cp)?;
+        original.thaw(machine)?;
+
+        // Unlike real machines, these share their process IDs, so the copy would adopt the original's etcd.
+        fs_err::remove_file(copy.data_dir(machine).join("e2d/child"))?;
+    }
+    start_pods(&mut copy, INITIAL, INITIAL)?;
+
+    wait_for(WAIT_TIMEOUT, "a fenced majority", || {
+        let statuses = copy.all().map(|machine| copy.status_text(machine, &[])).collect::<Result<Vec<_>>>()?;
+        let fenced = statuses.iter().filter(|status| status.contains("CopyFenced")).count();
+        ensure!(fenced >= 2, "{}", statuses.concat());
+        Ok(())
+    })?;
+
+    // A crash of the original delays its backups, but does not release the copy.
+    original.power_off_all()?;
+    start_pods(&mut original, INITIAL, INITIAL)?;
+    original.wait_same_members(&members, "after a crash")?;
+    original.wait_for_reason(original.leader()?, "CopyCheckPending")?;
+    let revision = original.latest_revision();
+    original.wait_status(original.leader()?, "new backups", |status| {
+        status["store"]["reaches_revision"].as_i64() >= Some(revision)
+    })?;
+
+    ensure!(copy.write().is_err(), "the copy serves");
+    original.assert_no_loss("beside a copy")?;
+    copy.finish(&log_gate())?;
+    original.finish(&log_gate())
 }
 
 /// S6 S31: neither cluster has a gossip key or a pool.

@@ -5,6 +5,7 @@
 
 use crate::base::id::Revision;
 use crate::observe::World;
+use crate::protocol::copies;
 use crate::protocol::query::backup;
 use crate::state::local_state::Membership;
 use std::time::Duration;
@@ -24,7 +25,10 @@ pub struct DeltaStream {
 /// Returns the delta stream that this node should write continuously; `None` unless it is the backup writer.
 #[must_use]
 pub fn stream_to_write(world: &World) -> Option<DeltaStream> {
-    stream_to_flush(world).or_else(|| first_stream(world)).filter(|_| backup::is_writer(world))
+    if !backup::is_writer(world) || copies::is_check_pending(world) {
+        return None;
+    }
+    stream_to_flush(world).or_else(|| first_stream(world))
 }
 
 /// Returns the deltas that an epoch's first snapshot will connect to. etcd may compact them before it has finished.
@@ -72,7 +76,7 @@ pub fn stream_to_flush(world: &World) -> Option<DeltaStream> {
 /// Returns this node's epoch if it is the store's current one, and should have deltas.
 fn recorded_epoch(world: &World) -> Option<Membership> {
     let is_wanted = world.policy.has_store && world.policy.records_changes && backup::suspension(world).is_none();
-    let membership = world.state.place.filter(|_| is_wanted)?;
+    let membership = world.state.place.filter(|_| is_wanted && copies::fenced_by(world).is_none())?;
 
     // A store outage does not stop the stream; deltas are buffered.
     let (stored, _) = world.store.as_ref()?.value.lineage.as_ref()?;

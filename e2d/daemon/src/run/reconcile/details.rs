@@ -4,9 +4,8 @@ use crate::config::address::{Seed, SeedHost};
 use crate::run::context::Context;
 use crate::run::machine;
 use e2d_core::observe::World;
+use e2d_core::protocol::names;
 use e2d_core::state::node_details::{BootstrapVeto, Fingerprint, NodeDetails};
-
-const MAX_REACHED_SEEDS: usize = 16;
 
 /// A setting's name in messages, and its value.
 type Setting = (&'static str, fn(&Context) -> String);
@@ -46,14 +45,8 @@ pub(super) fn update_reached_seeds(world: &mut World, context: &Context) {
         return;
     }
 
-    let (configured, discovered) = (context.configured_seeds.borrow(), context.discovered.borrow());
-    let at_seeds =
-        world.live_peers().filter(|(_, peer)| configured.contains(&peer.addr) || discovered.contains(&peer.addr));
-    // Gossip limits the size of a node's state, and the members of a cluster are enough.
-    let (members, spares): (Vec<_>, Vec<_>) =
-        at_seeds.partition(|(_, peer)| peer.word.as_ref().is_some_and(|state| state.place.is_some()));
-    let reached = members.into_iter().chain(spares).map(|(node, _)| node).take(MAX_REACHED_SEEDS).collect();
-
+    let seeds = &*context.configured_seeds.borrow() | &*context.discovered.borrow();
+    let reached = names::reached_seeds(world, &seeds);
     world.local_details_mut().reached_seeds = Some(reached);
 }
 
