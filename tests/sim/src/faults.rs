@@ -114,6 +114,8 @@ pub enum Fault {
     ForceDelete(usize, NewVolume, Duration),
     /// The force-deleted Pods are partitioned.
     IsolateDeleted(Isolation),
+    /// A copy of each Pod and its volume starts in a duplicate network.
+    ClonePods,
 }
 
 pub fn inject(sim: &mut Sim, fault: Fault) {
@@ -170,11 +172,7 @@ pub fn inject(sim: &mut Sim, fault: Fault) {
         Fault::Store(h, access) => sim.hosts[h].access = access,
         Fault::Lossy(h, lossy) => sim.hosts[h].lossy = lossy,
         Fault::Stale(h, stale) => sim.hosts[h].stale = stale,
-        Fault::DeleteLineage => {
-            let is_of_an_epoch = |snapshot: &crate::store::SimSnapshot| snapshot.seen.epoch > Epoch(0);
-            let stores = sim.stores.iter_mut().filter(|store| store.snapshots.iter().any(is_of_an_epoch));
-            stores.for_each(|store| store.delete_lineage(now));
-        }
+        Fault::DeleteLineage => delete_lineage(sim),
         Fault::CorruptSnapshots => {
             sim.stores.iter_mut().flat_map(|store| &mut store.snapshots).for_each(|snapshot| snapshot.damaged = true);
         }
@@ -183,6 +181,7 @@ pub fn inject(sim: &mut Sim, fault: Fault) {
         Fault::DnsOutage(is_down) => sim.dns.is_down = is_down,
         Fault::ForceDelete(ordinal, volume, lifetime) => pods::force_delete(sim, ordinal, volume, lifetime),
         Fault::IsolateDeleted(isolation) => pods::isolate_deleted(sim, isolation),
+        Fault::ClonePods => pods::clone_all(sim),
         Fault::Copy(h) => drop(sim.disk_images.insert(h, sim.hosts[h].volume.clone())),
         Fault::SetBack(h) => {
             if let Some(copy) = sim.disk_images.remove(&h).filter(|_| !sim.hosts[h].gone) {
@@ -218,6 +217,14 @@ pub fn inject(sim: &mut Sim, fault: Fault) {
         Fault::Request(h, kind, tries) => submit_request(sim, h, kind, tries),
         Fault::Resize(request, retries) => crate::resize::submit(sim, request, retries),
         Fault::RequestRestore(h) => request_restore(sim, h),
+    }
+}
+
+fn delete_lineage(sim: &mut Sim) {
+    for store in &mut sim.stores {
+        if store.snapshots.iter().any(|snapshot| snapshot.seen.epoch > Epoch(0)) {
+            store.delete_lineage(sim.queue.now());
+        }
     }
 }
 

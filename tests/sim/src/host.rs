@@ -11,6 +11,7 @@ use e2d_core::base::time::Moment;
 use e2d_core::observe::{DataDir, DiskData, ExitCause, Gate, World};
 use e2d_core::plan::TRACKS;
 use e2d_core::plan::deltas::DeltaStream;
+use e2d_core::protocol::copies;
 use e2d_core::protocol::liveness::Duty;
 use e2d_core::state::local_state::{Identity, SavedClusterState, State};
 use std::collections::BTreeSet;
@@ -200,6 +201,10 @@ pub struct Host {
 }
 
 impl Host {
+    pub(crate) fn is_fenced_copy(&self) -> bool {
+        self.process.as_ref().is_some_and(|process| copies::fenced_by(&process.world).is_some())
+    }
+
     /// Creates host number `n`, powered off.
     #[must_use]
     pub fn new(n: usize) -> Self {

@@ -36,6 +36,9 @@ pub fn check(sim: &mut Sim) {
     sim.ledger.checked = sim.tick;
     crate::ledger::update_presence(sim);
     crate::rehearsal::update_answerable(sim);
+    if sim.setup.uses_names() {
+        confirmed_names::check(sim);
+    }
     fencing::check(sim);
     no_split_brain::check(sim);
     revisions::check(sim);

@@ -70,8 +70,12 @@ pub struct Ledger {
     pub leaving: usize,
     /// Whether a rehearsal has changed the lineage object, because no member could answer its challenge.
     pub taken_over: bool,
-    /// Whether a copy of a member has started while the original, unseen, could still have quorum.
-    pub has_namesakes: bool,
+    /// The hosts that still exist, and beside which a copy of their member has started unseen.
+    pub overtaken_originals: BTreeSet<usize>,
+    /// Whether a member and its copy have served clients under different leaders.
+    pub has_two_histories: bool,
+    /// Since when a member and its copy have both served, with access to the store.
+    pub twins_serve_since: Option<Moment>,
     /// When a Pod and its copy last ran without having met.
     pub twins_hidden_at: Moment,
     /// The heartbeat at which the invariants were last checked.

@@ -40,9 +40,10 @@ pub(crate) fn poll(sim: &mut Sim, h: usize, boot: BootId, count: u64, at: Moment
     let is_current = |process: &&mut crate::host::Process| (process.boot, process.liveness_polls) == (boot, count);
     let Some(process) = host.process.as_mut().filter(is_current) else { return };
     let Some(duty) = process.duty.clone() else { return };
+    let only_reads = host.is_duplicate && sim.setup.mutant == Some(Mutant::CopyNeverRegisters);
     let result = if host.access.is_available() {
         let record = sim.stores[host.store].liveness.entry(duty.cluster).or_default();
-        if let Some(next) = duty.update(record) {
+        if let Some(next) = duty.update(record).filter(|_| !only_reads) {
             *record = next;
         }
         Ok(record.clone())

@@ -144,11 +144,15 @@ pub enum Mutant {
     CloneNeverExpires,
     /// A retired node ID is enough for a restore, although a copy can announce it.
     RetiredIdSkipsChallenge,
+    /// A copy does not register in the store, so its original cannot fence it.
+    CopyNeverRegisters,
+    /// A cluster writes backups before it knows that it is not a copy.
+    CopyWritesBackups,
 }
 
 impl Mutant {
     /// Every mutant, with the scenario that exposes it.
-    pub const ALL: [(Self, Scenario); 63] = [
+    pub const ALL: [(Self, Scenario); 65] = [
         (Self::UnconditionalWrite, Scenario::TwoHalves),
         (Self::RestoreWhenUnreachable, Scenario::PartitionedSpares),
         (Self::ConstantToken, Scenario::Straggler),
@@ -212,6 +216,8 @@ impl Mutant {
         (Self::NameIdentifiesOriginal, Scenario::ForceDeletedPods),
         (Self::CloneNeverExpires, Scenario::ForceDeletedPods),
         (Self::RetiredIdSkipsChallenge, Scenario::ForceDeletedPods),
+        (Self::CopyNeverRegisters, Scenario::ClonedPods),
+        (Self::CopyWritesBackups, Scenario::ClonedPods),
     ];
 
     /// Adjusts a setup to the scenario that exposes this mutant.

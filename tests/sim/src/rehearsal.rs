@@ -76,7 +76,10 @@ pub(crate) fn update_answerable(sim: &mut Sim) {
             };
             state.home.as_ref() == Some(&host.peer_url) && world.lineage().is_some_and(is_current)
         };
-        let is_able = host.runs() && host.access == Access::Open && host.process.as_ref().is_some_and(is_member);
+        let is_able = host.runs()
+            && !host.is_fenced_copy()
+            && host.access == Access::Open
+            && host.process.as_ref().is_some_and(is_member);
         host.answerable_since = is_able.then(|| host.answerable_since.unwrap_or(now));
     }
 }

@@ -66,7 +66,10 @@ impl Setup {
     /// Returns whether the hosts are Pods, and the members are known by name.
     #[must_use]
     pub fn uses_names(&self) -> bool {
-        matches!(self.scenario, Scenario::Pods | Scenario::DeletedPods | Scenario::ForceDeletedPods)
+        matches!(
+            self.scenario,
+            Scenario::Pods | Scenario::DeletedPods | Scenario::ForceDeletedPods | Scenario::ClonedPods
+        )
     }
 
     /// Returns whether all hosts come from one image, with one machine ID.

@@ -177,7 +177,10 @@ impl Sim {
         // After a rehearsal has taken over, two clusters exist, and only S6 and S16 still apply.
         let applies = !self.ledger.taken_over || matches!(guarantee, "S6" | "S16");
         // Two quorums with one cluster ID diverge and lose writes, but must still end.
-        let is_exempt = self.ledger.has_namesakes && matches!(guarantee, "S3" | "S8" | "S9" | "S25" | "S26");
+        let has_diverged = self.ledger.has_two_histories && matches!(guarantee, "S3" | "S8" | "S9" | "S25" | "S26");
+        // A copy lacks the original's later writes. Once that is gone, the exemption for a rollback names them.
+        let is_behind = !self.ledger.overtaken_originals.is_empty() && matches!(guarantee, "S3" | "S9");
+        let is_exempt = has_diverged || is_behind;
         if self.violation.is_none() && applies && !is_exempt {
             let text = format!("{guarantee} violated at {:.3} s: {what}", self.elapsed().as_secs_f64());
             self.note(|| text.clone());

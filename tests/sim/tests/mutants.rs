@@ -112,6 +112,8 @@ caught! {
     catches_two_copies_running_under_one_name: NameIdentifiesOriginal breaks S11, seed 12;
     catches_member_waiting_for_a_vanished_copy: CloneNeverExpires breaks S13, seed 8;
     catches_restore_after_copies_retired_their_ids: RetiredIdSkipsChallenge breaks S1, seed 4;
+    catches_copy_that_the_store_never_shows: CopyNeverRegisters breaks S11, seed 0;
+    catches_backups_of_an_unchecked_copy: CopyWritesBackups breaks S31, seed 0;
 }
 
 #[test]

@@ -68,6 +68,8 @@ const RECOVER_AFTER: usize = 20;
 /// Acts as the operator in the liveness phase: resumes a paused cluster, or recovers one that has not healed for a long
 /// time.
 pub(crate) fn operate(sim: &mut Sim, step: usize) {
+    restart_fenced_copies(sim);
+
     let Some(lineage) = sim.stores[0].lineage() else { return };
     let is_stored = |source: &Source| sim.stores[0].snapshot(source.archive).is_some();
     let needs_resume = match lineage.ending.as_ref().map(|request| request.next) {
@@ -96,6 +98,23 @@ pub(crate) fn operate(sim: &mut Sim, step: usize) {
     };
     if let Some(h) = sim.hosts.iter().position(|host| host.process.is_some()) {
         sim.queue.after(Duration::from_secs(1), Event::Fault(Fault::Request(h, kind, 1)));
+    }
+}
+
+/// Restarts each fenced process on its volume, which is harder on the cluster than the advice.
+/// A restart alone must never have fenced one.
+fn restart_fenced_copies(sim: &mut Sim) {
+    for h in 0..sim.hosts.len() {
+        if !sim.hosts[h].is_fenced_copy() {
+            continue;
+        }
+
+        let has_namesake = sim.hosts.iter().any(|host| host.is_force_deleted && host.peer_url == sim.hosts[h].peer_url);
+        if !has_namesake {
+            sim.breach("S31", &format!("host{h} is fenced, but no other Pod has had its name"));
+        }
+        sim.kill_e2d(h);
+        sim.boot(h);
     }
 }
 

@@ -78,10 +78,12 @@ pub enum Scenario {
     DeletedPods,
     /// Force-deleted Pods keep running beside their successors.
     ForceDeletedPods,
+    /// The Pods are cloned with their volumes into another network, with the same names and backup store.
+    ClonedPods,
 }
 
 /// Every scenario except `NoFaults`.
-pub const ALL: [Scenario; 30] = [
+pub const ALL: [Scenario; 31] = [
     Scenario::Random,
     Scenario::AllDisksLost,
     Scenario::PartitionedRestore,
@@ -112,6 +114,7 @@ pub const ALL: [Scenario; 30] = [
     Scenario::Pods,
     Scenario::DeletedPods,
     Scenario::ForceDeletedPods,
+    Scenario::ClonedPods,
 ];
 
 impl Scenario {
@@ -149,7 +152,9 @@ impl Scenario {
             Self::Straggler | Self::MemberLost => Setup { size: 3, hosts: 4, ..plain },
             Self::Replacements => Setup { size: setup.size.max(3), hosts: setup.hosts.max(4), ..plain },
             Self::Pods => Setup { initial_data: setup.initial_data, ..plain },
-            Self::DeletedPods => Setup { hosts: setup.size, replace_after: Duration::from_mins(5), ..plain },
+            Self::DeletedPods | Self::ClonedPods => {
+                Setup { hosts: setup.size, replace_after: Duration::from_mins(5), ..plain }
+            }
             Self::Import => Setup { initial_data: InitialData::Import, ..plain },
         }
     }
@@ -160,7 +165,7 @@ impl Scenario {
 
     /// Returns whether the cluster must heal without an operator.
     pub(crate) fn is_unattended(self) -> bool {
-        matches!(self, Self::Ec2 | Self::Divergence | Self::Upgrade | Self::DeletedPods)
+        matches!(self, Self::Ec2 | Self::Divergence | Self::Upgrade | Self::DeletedPods | Self::ClonedPods)
     }
 
     /// Returns whether the spares boot only after bootstrap, so that the first hosts are known to be the members.
@@ -189,6 +194,7 @@ impl Scenario {
             Self::Pods => return crate::pods::schedule_random(sim),
             Self::DeletedPods => crate::pods::deletions(sim),
             Self::ForceDeletedPods => crate::pods::force_deletions(sim),
+            Self::ClonedPods => crate::pods::cloning(sim),
             Self::NoFaults => vec![],
             Self::AllDisksLost => all_disks_lost(sim),
             Self::PartitionedRestore => partitioned_restore(sim),

@@ -1,6 +1,6 @@
 //! S31: a node acts under a name only once its peers have confirmed it, and force-deleted Pods are not overruled.
 //!
-//! The exceptions of S1 and S11 for force-deleted Pods are recognized here. They exempt the rest of the run.
+//! The exceptions of S1 and S11 for force-deleted Pods are recognized here.
 
 use crate::dns;
 use crate::host::Host;
@@ -16,6 +16,46 @@ use std::time::Duration;
 /// How long a node may rely on an answer, in steps of a tenth of a second.
 const ANSWER_STEPS: u32 = 100;
 
+/// The copy registers, the original polls, and the copy polls. Each can take 5 s.
+const FENCING_TIME: Duration = Duration::from_secs(16);
+
+pub fn check(sim: &mut Sim) {
+    check_serving_twins(sim);
+
+    let writes_deltas = |host: &Host| host.process.as_ref().is_some_and(|process| process.delta_stream.is_some());
+    if let Some(h) = sim.hosts.iter().position(|host| host.is_duplicate && writes_deltas(host)) {
+        sim.breach("S31", &format!("host{h} in a duplicate network writes deltas"));
+    }
+}
+
+/// A member and its copy must find each other through the store, whatever the network does.
+fn check_serving_twins(sim: &mut Sim) {
+    let Some(twins @ [a, b]) = serving_twins(sim) else {
+        sim.ledger.twins_serve_since = None;
+        return;
+    };
+    let both_have_clients = twins.iter().all(|h| !sim.hosts[*h].is_duplicate);
+    sim.ledger.has_two_histories |= both_have_clients && sim.leader_for(a) != sim.leader_for(b);
+
+    let now = sim.queue.now();
+    let share_store = sim.setup.has_store && twins.iter().all(|h| sim.hosts[*h].answerable_since.is_some());
+    sim.ledger.twins_serve_since = share_store.then(|| sim.ledger.twins_serve_since.unwrap_or(now));
+
+    if sim.ledger.twins_serve_since.is_some_and(|since| now.since(since) >= FENCING_TIME) {
+        sim.breach("S11", &format!("host{a} and host{b} serve as one member, although both reach the store"));
+    }
+}
+
+fn serving_twins(sim: &Sim) -> Option<[usize; 2]> {
+    let mut pairs = (sim.setup.hosts..sim.hosts.len()).flat_map(|copy| (0..copy).map(move |other| [other, copy]));
+
+    pairs.find(|twins| {
+        let [a, b] = twins.map(|h| &sim.hosts[h]);
+        let is_one_member = a.running_member() == b.running_member() && a.peer_url == b.peer_url;
+        is_one_member && twins.iter().all(|h| sim.serving(*h).is_some())
+    })
+}
+
 pub fn on_action_start(sim: &mut Sim, h: usize, action: &Action) {
     match action {
         Action::AddLearner { node, peer_url } => check_learner(sim, h, *node, peer_url),
@@ -24,6 +64,9 @@ pub fn on_action_start(sim: &mut Sim, h: usize, action: &Action) {
             check_namesake(sim, h);
         }
         Action::WriteLineage { lineage, .. } => check_new_epoch(sim, h, lineage),
+        Action::Archive if sim.hosts[h].is_duplicate => {
+            sim.breach("S31", &format!("host{h} in a duplicate network takes a snapshot"));
+        }
         _ => {}
     }
 }
@@ -55,7 +98,8 @@ fn check_join(sim: &mut Sim, h: usize, launch: &Launch) {
 fn check_namesake(sim: &mut Sim, h: usize) {
     let host = &sim.hosts[h];
     let is_namesake = |(other, theirs): &(usize, &Host)| {
-        *other != h && theirs.up && theirs.peer_url == host.peer_url && theirs.volume.node() == host.volume.node()
+        let is_nearby = theirs.up && theirs.is_duplicate == host.is_duplicate;
+        *other != h && is_nearby && theirs.peer_url == host.peer_url && theirs.volume.node() == host.volume.node()
     };
     let Some((namesake, _)) = sim.hosts.iter().enumerate().find(is_namesake) else { return };
 
@@ -76,7 +120,8 @@ fn check_namesake(sim: &mut Sim, h: usize) {
 
     let is_sole_voter = sim.hosts[h].volume.data.as_ref().is_some_and(|disk| disk.applied.voters().len() == 1);
     let reaches_a_peer = (0..sim.hosts.len()).any(|other| other != namesake && sim.raft_connected(namesake, other));
-    sim.ledger.has_namesakes |= is_sole_voter || reaches_a_peer;
+    let deleted = [h, namesake].into_iter().find(|twin| sim.hosts[*twin].is_force_deleted);
+    sim.ledger.overtaken_originals.extend(deleted.filter(|_| is_sole_voter || reaches_a_peer));
 }
 
 /// While force-deleted Pods have quorum, a new epoch may start only if none of them could answer a challenge.

@@ -69,15 +69,12 @@ fn check_final_snapshot(sim: &mut Sim, lineage: &Lineage) {
     let Some(kept) = sim.stores.iter().find_map(|store| store.expected_restore(&source)) else {
         return sim.breach("S14", "the final snapshot of a paused epoch is not in the store");
     };
-    let is_sealed = |host: &&crate::host::Host| {
-        let volume = &host.volume;
-        // A copy has taken the place of such a disk, which is a rollback.
-        let is_replaced = host.is_force_deleted
-            && sim.hosts.iter().any(|other| other.volume.rolled_back && other.volume.node() == volume.node());
+    let is_sealed = |h: &usize| {
+        let volume = &sim.hosts[*h].volume;
         let has_seal = volume.state.phase == Phase::Sealed && volume.state.seal.is_some();
-        has_seal && !volume.damaged && host.runs() && !is_replaced
+        has_seal && !volume.damaged && sim.hosts[*h].runs() && !is_replaced_unseen(sim, *h)
     };
-    let disks = || sim.hosts.iter().filter(is_sealed).filter_map(|host| host.volume.data.as_ref());
+    let disks = || (0..sim.hosts.len()).filter(is_sealed).filter_map(|h| sim.hosts[h].volume.data.as_ref());
     let holds = |write: &&u64| disks().any(|disk| disk.cluster == cluster && disk.holds(**write));
     let acked = sim.ledger.acked.get(&cluster).into_iter().flat_map(BTreeMap::keys);
 
@@ -97,6 +94,17 @@ fn check_final_snapshot(sim: &mut Sim, lineage: &Lineage) {
     if let Some(write) = lost {
         sim.breach("S3", &format!("acknowledged write {write} is on a sealed disk but not in the final snapshot"));
     }
+}
+
+/// Returns whether a copy that cannot reach this force-deleted Pod has taken its place, which is a rollback.
+fn is_replaced_unseen(sim: &Sim, h: usize) -> bool {
+    let is_copy = |other: &usize| {
+        let volume = &sim.hosts[*other].volume;
+        *other != h && volume.rolled_back && volume.node() == sim.hosts[h].volume.node()
+    };
+    let mut copies = (0..sim.hosts.len()).filter(is_copy);
+
+    sim.hosts[h].is_force_deleted && copies.any(|copy| !sim.gossip_connected(h, copy) || !sim.is_settled(h, copy))
 }
 
 /// Checks that a restore has every acknowledged write up to its revision. A survivor's snapshot may lack those that are

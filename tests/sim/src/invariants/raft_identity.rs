@@ -100,6 +100,7 @@ pub fn check(sim: &mut Sim) {
 }
 
 /// Returns whether a Pod and its copy cannot have met: DNS need not list the other, and no peer is in contact with both.
+/// If both serve, [`super::confirmed_names`] still requires that they meet in the store.
 fn are_hidden_by_dns(sim: &Sim, a: usize, b: usize) -> bool {
     let knows = |h: usize, other: usize| {
         let gossip = sim.hosts[h].process.as_ref().and_then(|process| process.gossip.as_ref());

@@ -117,6 +117,7 @@ impl Sim {
             Some(Mutant::MachineIdIsProof) => world.me.machine.clone(),
             _ => format!("{h}.{}.{}", host.generation, host.reboots),
         };
+        world.observe_gossip_address(host.addr);
         let details = world.local_details_mut();
         details.advertises_name = self.setup.uses_names();
         details.kernel_boot = (!details.advertises_name).then(|| Fingerprint::of(&kernel_boot));
