@@ -32,6 +32,28 @@ pub(crate) struct Lock {
     writing: Mutex<()>,
 }
 
+/// Why S3 refused a conditional write of the state object.
+#[derive(Debug, PartialEq, Eq)]
+enum Conflict {
+    /// An earlier write of this run succeeded, but its response was lost.
+    OwnWrite,
+    /// The object is unchanged, or missing: for 15 minutes after versioning is enabled, a bucket can answer with 404.
+    Spurious,
+    OtherRun,
+}
+
+impl Conflict {
+    fn between(expected: &State, stored: &State, own: &Holder) -> Self {
+        if stored.etag.is_none() || stored.etag == expected.etag {
+            Self::Spurious
+        } else if stored.holder.as_ref() == Some(own) {
+            Self::OwnWrite
+        } else {
+            Self::OtherRun
+        }
+    }
+}
+
 impl Store {
     /// Runs `work` under the lock, and cancels it on SIGINT, SIGTERM or loss of the lock.
     ///
@@ -60,16 +82,31 @@ impl Store {
 
 impl Lock {
     async fn acquire(store: &Store, holder: Holder) -> Result<Self> {
-        let previous = wait_until_free(store).await?;
-        let renewed = Cell::new(Instant::now());
-        let state = match store.swap(&previous, Some(holder.clone()), previous.record.clone()).await? {
-            Some(state) => state,
-            None => store.read().await?,
+        let mut previous = wait_until_free(store).await?;
+        let started = Instant::now();
+
+        let (state, sent) = loop {
+            let sent = Instant::now();
+            if let Some(state) = store.swap(&previous, Some(holder.clone()), previous.record.clone()).await? {
+                break (state, sent);
+            }
+
+            let stored = store.read().await?;
+            match Conflict::between(&previous, &stored, &holder) {
+                Conflict::OwnWrite => break (stored, sent),
+                Conflict::OtherRun if stored.holder.is_some() => return Err(in_progress(&stored)),
+                Conflict::OtherRun => previous = stored,
+                Conflict::Spurious => {}
+            }
+
+            if started.elapsed() >= RENEW_DEADLINE {
+                return Err(lost(&format!("S3 refused to write it for {}s", RENEW_DEADLINE.as_secs())));
+            }
+            sleep(POLL_INTERVAL).await;
         };
-        if state.holder.as_ref() != Some(&holder) {
-            return Err(in_progress(&state));
-        }
-        Ok(Self { store: store.clone(), holder, state: RefCell::new(state), renewed, writing: Mutex::new(()) })
+
+        let (state, renewed) = (RefCell::new(state), Cell::new(sent));
+        Ok(Self { store: store.clone(), holder, state, renewed, writing: Mutex::new(()) })
     }
 
     pub(crate) fn record(&self) -> Record {
@@ -99,10 +136,13 @@ impl Lock {
                 self.renewed.set(sent);
                 return Ok(());
             }
-            // The conflict may be with an earlier write of this run whose response was lost.
-            previous = self.store.read().await?;
-            if previous.holder.as_ref() != Some(&self.holder) {
-                return Err(lost(&format!("{} took it over", holder_name(&previous))));
+
+            let stored = self.store.read().await?;
+            match Conflict::between(&previous, &stored, &self.holder) {
+                Conflict::OwnWrite => previous = stored,
+                // The renewal deadline ends these retries.
+                Conflict::Spurious => sleep(POLL_INTERVAL).await,
+                Conflict::OtherRun => return Err(lost(&format!("{} took it over", holder_name(&stored)))),
             }
         }
     }
@@ -160,4 +200,31 @@ fn in_progress(state: &State) -> Error {
 fn lost(cause: &str) -> Error {
     let error = Code::OperationLockLost.error(format!("stopped after losing the cluster lock: {cause}"));
     error.hint("check `control-plane status`, then run the command again").exit(Exit::TryAgain).into()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn state(etag: Option<&str>, holder: Option<&Holder>) -> State {
+        let mut state = State::default();
+        (state.etag, state.holder) = (etag.map(Into::into), holder.cloned());
+        state
+    }
+
+    #[test]
+    fn only_another_runs_write_is_a_takeover() {
+        let (own, other) = (Holder::current("up"), Holder::current("roll"));
+        let expected = state(Some("1"), Some(&own));
+
+        for (stored, conflict) in [
+            (state(None, None), Conflict::Spurious),
+            (expected.clone(), Conflict::Spurious),
+            (state(Some("2"), Some(&own)), Conflict::OwnWrite),
+            (state(Some("2"), Some(&other)), Conflict::OtherRun),
+            (state(Some("2"), None), Conflict::OtherRun),
+        ] {
+            assert_eq!(Conflict::between(&expected, &stored, &own), conflict, "{stored:?}");
+        }
+    }
 }
