@@ -18,6 +18,7 @@ mod platforms;
 mod pulumi;
 mod read;
 mod reference;
+mod sections;
 mod ssh_key;
 mod stack;
 mod suspicious;

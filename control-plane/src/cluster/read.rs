@@ -1,7 +1,7 @@
 //! Reads and validates a cluster file. Parse errors give the line and a spelling suggestion, without quoting the line.
 
 use super::check::{Problem, problems};
-use super::{Cluster, ClusterFile, common, pulumi, suspicious};
+use super::{Cluster, ClusterFile, common, pulumi, sections, suspicious};
 use crate::support::input::load;
 use crate::support::input::yaml::{self, Node};
 use camino::{Utf8Path, Utf8PathBuf};
@@ -66,7 +66,7 @@ fn parse(text: &str, path: &Utf8Path, warnings: &mut Vec<String>) -> Result<Clus
         Some(Value::Object(stack)) => {
             (parse_stack(stack, path)?, root.get("config").and_then(|config| config.get("k8s-controllers:clusters")))
         }
-        _ => (yaml::parse(text)?, root.get("clusters")),
+        _ => (yaml::parse_sectioned(text, sections::place_of)?, root.get("clusters")),
     };
     for (cluster, node) in file.clusters.iter_mut().zip(items(clusters)) {
         read_untyped_fields(cluster, node, warnings)?;

@@ -10,15 +10,28 @@ mod scalar;
 pub(crate) use node::Node;
 
 use super::{expected, unknown};
+use e2d_terminal::spelling::nearest;
 use e2d_terminal::stray;
 use serde::de::DeserializeOwned;
 use serde_saphyr::{Error, NonFiniteFloatPolicy, Options, RenderOptions, SnippetMode, UserMessageFormatter};
 
 /// Parses one document.
 pub(crate) fn parse<T: DeserializeOwned>(text: &str) -> Result<T, String> {
+    parse_sectioned(text, |_| None)
+}
+
+/// Like [`parse`]. `place_of` says where a field belongs that is unknown in its section.
+pub(crate) fn parse_sectioned<T: DeserializeOwned>(
+    text: &str,
+    place_of: fn(&str) -> Option<String>,
+) -> Result<T, String> {
     deserialize(text).map_err(|error| match error.without_snippet() {
         Error::Eof { .. } if text.lines().all(|line| line.trim().is_empty() || line.starts_with('#')) => {
             "the file is empty".into()
+        }
+        Error::SerdeUnknownField { field, expected, .. } if let Some(place) = place_of(field) => {
+            let meant = nearest(field, expected.iter().copied()).map(|meant| format!(", or did you mean `{meant}`?"));
+            format!("{}unknown field `{field}`; it belongs {place}{}", locate(&error, text), meant.unwrap_or_default())
         }
         _ => locate(&error, text) + &describe(&error) + &advise(&error, text).unwrap_or_default(),
     })
