@@ -150,6 +150,14 @@ impl Warnings {
             self.add(&format!("{path}.network_policy"), problem);
         }
 
+        let has_vpc_cni = switch("aws-vpc-cni").unwrap_or(cluster.addons.aws);
+        let has_own_prefix = json!(cluster.addons.patches).to_string().contains("--pod-interface-name-prefix");
+        if cluster.extensions().network_policy && !has_vpc_cni && !has_own_prefix {
+            let problem = "may deny Pods' traffic to Services without the VPC CNI; patch kube-proxy's \
+                           --pod-interface-name-prefix to match your CNI";
+            self.add(&format!("{path}.network_policy"), problem);
+        }
+
         let has_coredns = switch("coredns").unwrap_or(cluster.enable_coredns);
         if switch("kube-dns") == Some(true) && !has_coredns {
             self.add(&format!("{path}.addons.enabled.kube-dns"), "creates a Service for `coredns`, which is off");

@@ -47,6 +47,7 @@ fn each_mistake_is_named_and_fails_only_a_strict_check() {
         (file("", "node_termination_webhook_url: example.com/hunter2"), "is not an http or https URL"),
         (file("", "addons: {pod_iam_roles: {web: ['a/* b/*']}}"), "pod_iam_roles.web needs one ARN or glob"),
         (file("", "network_policy: true\n  addons: {enabled: {kube-network-policies: false}}"), "enforces nothing"),
+        (file("", "network_policy: true\n  addons: {enabled: {aws-vpc-cni: false}}"), "without the VPC CNI"),
         (file("", "addons: {enabled: {kube-dns: true, coredns: false}}"), "kube-dns creates a Service"),
         (file("", "instance_type: large"), "prod: `up` would fail: instance_type"),
         (file("", "extra_namespaces: ['a b']"), "prod: the add-ons would fail"),
