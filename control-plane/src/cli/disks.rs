@@ -1,7 +1,7 @@
 //! `control-plane disks`.
 
 use super::target::TargetArgs;
-use crate::deploy::disks::{self, Verdict, report};
+use crate::deploy::disks::{self, Decision, Verdict, report};
 use clap::{Args, Subcommand};
 use e2d_terminal::conventions::{Flags as _, dry_run_by_default};
 use e2d_terminal::exit::Failure;
@@ -31,6 +31,9 @@ pub(super) struct ListArgs {
     PersistentVolumes. No backup has their data. Safe to interrupt and run again.\n\n\
     Examples:\n  control-plane disks prune\n  control-plane disks prune --yes")]
 pub(super) struct PruneArgs {
+    /// Delete no other disks than these, as the preview suggests
+    #[arg(value_name = "DISK")]
+    disks: Vec<String>,
     #[command(flatten)]
     target: TargetArgs,
     #[arg(output_flag())]
@@ -58,15 +61,19 @@ impl ListArgs {
 
 impl PruneArgs {
     fn run(&self) -> Result<(), Failure> {
-        let decisions = self.target.run(async |target| Box::pin(disks::prune(&target, self.yes)).await)?;
+        let decisions = self.target.run(async |target| Box::pin(disks::prune(&target, &self.disks, self.yes)).await)?;
         let text = if self.output == Format::Json { output::json(&decisions)? } else { report::decisions(&decisions) };
         output::print(&text)?;
 
-        let has_pending_deletions = decisions.iter().any(|decision| decision.verdict == Verdict::Delete);
-        if has_pending_deletions {
+        // More disks may be due by the time the operator confirms.
+        let due = decisions.iter().filter(|decision| decision.verdict == Verdict::Delete);
+        let ids: Vec<&str> = due.map(Decision::id).collect();
+        if !ids.is_empty() {
             let flags = self.target.flags();
-            let words =
-                ["control-plane", "disks", "prune", "--yes"].into_iter().chain(flags.iter().map(String::as_str));
+            let words = ["control-plane", "disks", "prune", "--yes"]
+                .into_iter()
+                .chain(ids)
+                .chain(flags.iter().map(String::as_str));
             let command = shlex::try_join(words).map_err(Failure::failed)?;
             output::note(&format!("nothing was changed; to delete the disks permanently, run `{command}`"));
         }

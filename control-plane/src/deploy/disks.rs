@@ -44,17 +44,22 @@ pub(crate) async fn try_list(target: &Target) -> Option<Vec<ReleasedDisk>> {
     None
 }
 
-/// Decides which released disks to delete, and deletes them if `is_confirmed`.
-pub(crate) async fn prune(target: &Target, is_confirmed: bool) -> Result<Vec<Decision>> {
+/// Decides which released disks to delete, and deletes them if `is_confirmed`. `only` limits them, unless it is empty.
+pub(crate) async fn prune(target: &Target, only: &[String], is_confirmed: bool) -> Result<Vec<Decision>> {
     let api = Box::pin(connect(target)).await?;
     let world = observe(&api, cluster_disks(target).await?).await?;
-    if world.released().is_empty() {
+
+    let released = world.released();
+    for id in only.iter().filter(|id| released.iter().all(|disk| disk.id != **id)) {
+        output::note(&format!("skipping {id:?}, which is not a released disk of this cluster"));
+    }
+    if released.is_empty() {
         return Ok(Vec::new());
     }
 
     let cutoff = Box::pin(cutoff::read(target)).await?;
     output::note(&format!("the history covers the disks that were released since {cutoff:.0}"));
-    let mut decisions = world.plan(cutoff);
+    let mut decisions = plan::limit(world.plan(cutoff), only);
     if !is_confirmed {
         return Ok(decisions);
     }

@@ -79,6 +79,18 @@ pub(super) enum Step {
     DeleteVolume,
 }
 
+impl Decision {
+    pub(crate) fn id(&self) -> &str {
+        &self.disk.id
+    }
+}
+
+/// Drops the decisions about other disks, so that not even a fenced one is touched. An empty list keeps all.
+pub(super) fn limit(mut decisions: Vec<Decision>, only: &[String]) -> Vec<Decision> {
+    decisions.retain(|decision| only.is_empty() || only.contains(&decision.disk.id));
+    decisions
+}
+
 impl Volume {
     /// Returns the claim's real UID if the volume is fenced.
     pub(super) fn fenced_uid(&self) -> Option<&str> {

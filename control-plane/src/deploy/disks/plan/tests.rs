@@ -106,3 +106,17 @@ fn the_json_has_the_size_age_and_action() {
     }]);
     assert_eq!(json!(expired("a").plan(CUTOFF)), expected);
 }
+
+#[test]
+fn a_disk_that_became_due_after_the_preview_is_left_out() {
+    let due = |id: &str| Decision {
+        disk: ReleasedDisk { id: id.into(), ..ReleasedDisk::default() },
+        verdict: Verdict::Delete,
+    };
+
+    for (only, expected) in [(vec!["vol-1".to_owned()], vec!["vol-1"]), (vec![], vec!["vol-1", "vol-2"])] {
+        let decisions = limit(vec![due("vol-1"), due("vol-2")], &only);
+
+        assert_eq!(decisions.iter().map(Decision::id).collect::<Vec<_>>(), expected);
+    }
+}
