@@ -99,7 +99,7 @@ pub enum Verb {
     Status(status::StatusArgs),
     /// Check a cluster's AWS resources, backups, DNS, routes and add-ons
     Doctor(doctor::DoctorArgs),
-    /// Replace outdated controllers and then workers, one at a time
+    /// Replace outdated controllers and then workers
     Roll(maintenance::RollArgs),
     /// Save a final snapshot and scale controllers and workers to zero
     Pause(maintenance::PauseArgs),

@@ -13,6 +13,7 @@ use crate::deploy::{addon_pods, replica, signing_key};
 use crate::support::progress;
 use anyhow::Result;
 use clap::Args;
+use control_plane_stack::MaxSurge;
 use e2d_terminal::conventions::Flags as _;
 use e2d_terminal::exit::{Exit, Failure};
 use e2d_terminal::output::{self, Table};
@@ -51,6 +52,9 @@ pub struct RollArgs {
     /// Replace only the workers of this node group; can be repeated
     #[arg(long = "node-group", value_name = "NAME")]
     node_groups: Vec<String>,
+    /// Replace this many workers of each node group at once, instead of its `max_surge`
+    #[arg(long, value_name = "N[%]", conflicts_with = "controllers")]
+    max_surge: Option<MaxSurge>,
     /// Delete Pods instead of evicting them, which bypasses disruption budgets
     #[arg(long)]
     disable_eviction: bool,
@@ -113,7 +117,12 @@ impl RollArgs {
             [] => (Scope::All, "controllers and workers".to_owned()),
             names => (Scope::NodeGroups(names), format!("workers in {}", names.join(", "))),
         };
-        let options = RollOptions { force: self.force, disable_eviction: self.disable_eviction, scope };
+        let options = RollOptions {
+            force: self.force,
+            disable_eviction: self.disable_eviction,
+            max_surge: self.max_surge,
+            scope,
+        };
         let task = Task::Roll { options, soak: self.soak };
 
         // `record` is the saved progress of operations. Its `roll` is set while a roll is unfinished.
@@ -136,6 +145,7 @@ impl RollArgs {
         let has_instances = !controllers.is_empty() || !workers.is_empty();
         if has_instances {
             print(&roll_plan(&world, &record, &controllers, &workers))?;
+            note_surges(&world, &workers, options);
         }
         if !controllers.is_empty() && world.controllers.len() == 1 {
             output::note("the API will be unavailable until the only controller has been replaced");
@@ -280,6 +290,19 @@ fn roll_plan(world: &World, record: &Record, controllers: &[&Controller], worker
     let controllers = (!controllers.is_empty()).then(|| controller_table(world, record, controllers));
     let workers = (!workers.is_empty()).then(|| worker_table(world, workers));
     controllers.into_iter().chain(workers).collect::<Vec<_>>().join("\n")
+}
+
+fn note_surges(world: &World, workers: &[Worker<'_>], options: RollOptions<'_>) {
+    for node_group in &world.node_groups {
+        let to_replace = workers.iter().filter(|worker| worker.node_group.name == node_group.name).count();
+        let limit = options.max_surge_of(node_group).map_or(1, |limit| limit.of(world.workers_of(node_group).len()));
+
+        let at_once = limit.min(to_replace);
+        if at_once > 1 {
+            let name = &node_group.name;
+            output::note(&format!("once a new worker of {name} is ready, up to {at_once} are replaced at once"));
+        }
+    }
 }
 
 fn worker_table(world: &World, workers: &[Worker<'_>]) -> String {

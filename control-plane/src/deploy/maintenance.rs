@@ -15,6 +15,7 @@ mod observe;
 mod plan;
 pub(crate) mod skew;
 mod step;
+mod tally;
 #[cfg(test)]
 mod tests;
 mod world;
@@ -54,7 +55,7 @@ impl Task<'_> {
     /// Runs the task to completion. `timeout` limits each step.
     pub(crate) async fn run(self, clients: &Clients, lock: &Lock, timeout: Duration) -> Result<()> {
         let soak = if let Self::Roll { soak, .. } = self { soak } else { Duration::ZERO };
-        Driver::new(clients, lock, timeout, soak).run(|world, record, applied| self.plan(world, record, applied)).await
+        Driver::new(clients, lock, timeout, soak).run(self).await
     }
 
     /// Fails if the task would be refused. Otherwise returns what it would wait for first, if anything.

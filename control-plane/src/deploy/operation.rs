@@ -9,5 +9,5 @@ mod store;
 
 pub(crate) use holder::Holder;
 pub(crate) use lock::Lock;
-pub(crate) use record::{Activity, Pause, Phase, Record, Replacement, Roll, Snapshot, Surge};
+pub(crate) use record::{Activity, Batch, Pause, Phase, Record, Replacement, Roll, Snapshot, Surge};
 pub(crate) use store::{Store, prefix};

@@ -66,11 +66,22 @@ pub(crate) struct Progress {
     started: Instant,
     last_line: String,
     last_printed: Duration,
+    repeat_interval: Duration,
 }
 
 impl Progress {
     pub(crate) fn start() -> Self {
-        Self { started: Instant::now(), last_line: String::new(), last_printed: Duration::ZERO }
+        Self {
+            started: Instant::now(),
+            last_line: String::new(),
+            last_printed: Duration::ZERO,
+            repeat_interval: REPEAT_INTERVAL,
+        }
+    }
+
+    pub(crate) fn repeating_every(mut self, interval: Duration) -> Self {
+        self.repeat_interval = interval;
+        self
     }
 
     pub(crate) fn elapsed(&self) -> Duration {
@@ -107,7 +118,7 @@ impl Progress {
 
     fn next_line(&mut self, code: Code, message: &str, elapsed: Duration) -> Option<String> {
         let line = format!("{code}: {message}");
-        if line == self.last_line && elapsed < self.last_printed + REPEAT_INTERVAL {
+        if line == self.last_line && elapsed < self.last_printed + self.repeat_interval {
             return None;
         }
         (self.last_line, self.last_printed) = (line, elapsed);

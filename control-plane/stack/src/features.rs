@@ -2,7 +2,7 @@
 
 use crate::components::Download;
 use crate::error::require;
-use crate::{Error, Image, InstanceArchitectures, Names, Subnet};
+use crate::{Error, Image, InstanceArchitectures, MaxSurge, Names, Subnet};
 use ipnet::IpNet;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -82,6 +82,11 @@ pub struct NodeGroup {
     pub min_size: u16,
     /// Largest number of workers.
     pub max_size: u16,
+    /// How many workers `roll` replaces at once: a number, or a percentage of the group's size, such as `25%`. The group
+    /// grows by that many, even beyond `max_size`. By default, `roll` replaces one at a time. A change needs no `up`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Option<String>", extend("type" = ["string", "integer", "null"]))]
+    pub max_surge: Option<MaxSurge>,
     /// Availability zones, such as `eu-west-1a` or `a`. Defaults to all of the workers' zones. An EBS volume stays in its
     /// zone, so Pods with volumes need a group with one zone, or a worker in each.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

@@ -190,3 +190,42 @@ fn errors_name_the_mistake_and_the_fix() {
         assert!(error.contains(expected), "{expected:?} is not in {error}");
     }
 }
+
+#[test]
+fn a_field_at_the_wrong_level_is_told_where_it_belongs() {
+    for (line, place) in [
+        ("  pod_iam_roles: {}", "it belongs in `clusters[].addons`"),
+        ("  max_size: 3", "it belongs in `clusters[].node_groups[]`"),
+        ("  vpc_id: default", "it belongs at the top level"),
+        ("api_load_balancer: {}", "it belongs in `clusters[]`"),
+    ] {
+        let error = read(&format!("{MINIMAL}{line}\n")).unwrap_err();
+
+        assert!(error.contains("line 4"), "{error}");
+        assert!(error.contains(place), "{error}");
+    }
+}
+
+fn with_max_surge(value: &str) -> Result<ClusterFile, String> {
+    read(&format!("{MINIMAL}  node_groups:\n  - name: web\n    max_size: 3\n    max_surge: {value}\n"))
+}
+
+#[test]
+fn max_surge_is_a_number_or_a_percentage_that_rounds_up() {
+    for (value, of_ten) in [("4", 4), ("'4'", 4), ("25%", 3), ("25 %", 3), ("1%", 1), ("\"100%\"", 10)] {
+        let file = with_max_surge(value).unwrap();
+        let copy = read(&serde_json::to_string(&file).unwrap()).unwrap();
+
+        assert_eq!(file.clusters[0].node_groups[0].max_surge.unwrap().of(10), of_ten, "{value}");
+        assert_eq!(copy.clusters[0].node_groups, file.clusters[0].node_groups);
+    }
+}
+
+#[test]
+fn an_invalid_max_surge_is_refused_with_its_range() {
+    for value in ["0", "0%", "101%", "-1", "0.25", "70000", "all", "[1]"] {
+        let error = with_max_surge(value).unwrap_err();
+
+        assert!(error.contains("line 7 (max_surge): expected a number of workers"), "{value}: {error}");
+    }
+}

@@ -22,11 +22,19 @@ pub(super) async fn apply(clients: &Clients, action: &Action, timeout: Duration)
                 nodes::set_cordon(&client, name, false).await?;
             }
         }
+        Action::Taint(names) => {
+            let client = admin.client().await?;
+            for name in names {
+                nodes::taint_outdated(&client, name).await?;
+            }
+        }
         Action::DeleteNodes(names) => Box::pin(nodes::delete(&admin.client().await?, names, timeout)).await?,
 
         Action::Terminate(instance) => aws.terminate_and_decrement(instance).await?,
         Action::SetCapacity { group, desired } => aws.set_capacity(group, *desired).await?,
-        Action::Resize { group, size } => aws.resize(group, *size).await?,
+        Action::Resize { group, size } | Action::CancelLaunches { group, size, .. } => {
+            aws.resize(group, *size).await?;
+        }
         Action::Protect { group, instances } => aws.protect(group, instances).await?,
         Action::Unprotect { group, instances } => aws.unprotect(group, instances).await?,
         Action::CompleteHooks { group, instances } => {

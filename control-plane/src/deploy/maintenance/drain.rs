@@ -21,7 +21,8 @@ const DELETE_TIMEOUT: Duration = Duration::from_mins(5);
 /// Pods are ignored.
 ///
 /// If Pods remain, `Removal::Evict` fails after `timeout`. `Removal::Delete` instead succeeds with a note, after at
-/// most [`DELETE_TIMEOUT`]. The Nodes stay cordoned either way.
+/// most [`DELETE_TIMEOUT`]. The Nodes stay cordoned either way. With several Nodes, each evicted Pod restarts the
+/// timeout.
 pub(super) async fn drain(client: &Client, nodes: &[String], removal: Removal, timeout: Duration) -> Result<()> {
     for node in nodes {
         nodes::set_cordon(client, node, true).await?;
@@ -58,6 +59,12 @@ pub(super) async fn drain(client: &Client, nodes: &[String], removal: Removal, t
         tokio::time::sleep(POLL_INTERVAL).await;
         pods = list(client, nodes).await?;
         pods.retain(|pod| initial_uids.contains(&pod.uid()));
+
+        // A disruption budget can make the Pods of many Nodes leave one at a time.
+        let has_advanced = pods.len() < remaining.len();
+        if has_advanced && removal == Removal::Evict && nodes.len() > 1 {
+            progress = Progress::start();
+        }
     }
 
     Ok(())

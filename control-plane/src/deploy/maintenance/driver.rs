@@ -1,13 +1,15 @@
 //! Repeats observe, plan and apply until the planner finishes, refuses, or makes no progress.
 
+use super::Task;
 use super::apply::apply;
 use super::observe::Clients;
 use super::plan::etcd;
-use super::step::{Action, Plan, Step};
-use super::world::{Problem, World};
+use super::step::{Action, Step};
+use super::tally::Tally;
+use super::world::Problem;
 use crate::code::Code;
-use crate::deploy::operation::{Lock, Record};
-use crate::support::progress::{self, Progress};
+use crate::deploy::operation::Lock;
+use crate::support::progress::{self, Mode, Progress};
 use anyhow::{Error, Result};
 use control_plane_aws::{AwsError, ErrorKind};
 use jiff::Timestamp;
@@ -17,6 +19,8 @@ use std::time::{Duration, Instant};
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// The maximum age of the observation that an action is based on.
 const MAX_OBSERVATION_AGE: Duration = Duration::from_mins(1);
+/// Machines take minutes to boot or terminate.
+const REPEAT_INTERVAL: Duration = Duration::from_mins(1);
 const MAX_MACHINES_SHOWN: usize = 10;
 
 pub(super) struct Driver<'a> {
@@ -26,6 +30,7 @@ pub(super) struct Driver<'a> {
     timeout: Duration,
     soak: Duration,
     applied: Vec<Action>,
+    tally: Tally,
     healthy_since: Option<Instant>,
     /// The controller that accepted a pause, until the backup replica has been waited for.
     paused_through: Option<IpAddr>,
@@ -40,23 +45,32 @@ enum Outcome {
 
 impl<'a> Driver<'a> {
     pub(super) fn new(clients: &'a Clients, lock: &'a Lock, timeout: Duration, soak: Duration) -> Self {
-        Self { clients, lock, timeout, soak, applied: Vec::new(), healthy_since: None, paused_through: None }
+        Self {
+            clients,
+            lock,
+            timeout,
+            soak,
+            applied: Vec::new(),
+            tally: Tally::default(),
+            healthy_since: None,
+            paused_through: None,
+        }
     }
 
-    /// Repeats observe, plan and apply until `plan` finishes, and reports what it is waiting for.
+    /// Repeats observe, plan and apply until the task finishes, and reports what it is waiting for.
     ///
-    /// Fails if `plan` refuses, on an error that a retry cannot fix, or if it is blocked and has not advanced within
+    /// Fails if the task refuses, on an error that a retry cannot fix, or if it is blocked and has not advanced within
     /// the timeout.
-    pub(super) async fn run(mut self, plan: impl Fn(&World, &Record, &[Action]) -> Plan) -> Result<()> {
-        let mut progress = Progress::start();
+    pub(super) async fn run(mut self, task: Task<'_>) -> Result<()> {
+        let mut progress = Progress::start().repeating_every(REPEAT_INTERVAL);
         loop {
             // `retry` turns a transient error into `Blocked`.
-            let outcome = Box::pin(self.step(&plan)).await.or_else(retry)?;
+            let outcome = Box::pin(self.step(task)).await.or_else(retry)?;
             match outcome {
                 Outcome::Finished => return Ok(()),
                 Outcome::Advanced => {
                     // The timeout applies to each step.
-                    progress = Progress::start();
+                    progress = Progress::start().repeating_every(REPEAT_INTERVAL);
                     continue;
                 }
                 Outcome::Soaking => {
@@ -68,12 +82,16 @@ impl<'a> Driver<'a> {
                     let message = format!("timed out after {}s: {}", self.timeout.as_secs(), problem.message);
                     return Err(Problem { message, ..problem }.into());
                 }
-                Outcome::Blocked(Problem { code, message, machines, .. }) if machines.is_empty() => {
-                    progress.report(code, &message);
+                // A log gets one short line, about the first machine.
+                Outcome::Blocked(Problem { code, message, machines, .. })
+                    if machines.is_empty() || progress::mode() == Mode::Plain =>
+                {
+                    progress.report(code, &self.tally.label(&message));
                 }
                 Outcome::Blocked(Problem { code, machines, .. }) => {
                     let shown = &machines[..machines.len().min(MAX_MACHINES_SHOWN)];
-                    progress.report_each(code, &format!("waiting for {} machines", machines.len()), shown);
+                    let message = format!("waiting for {} machines", machines.len());
+                    progress.report_each(code, &self.tally.label(&message), shown);
                 }
             }
 
@@ -81,15 +99,16 @@ impl<'a> Driver<'a> {
         }
     }
 
-    /// Observes the cluster once, asks `plan` for the next step, and performs it: applies an action, or saves the
-    /// operation record. An `Err` from `plan` is only a reason to wait, while `Refuse` and `Abort` fail the command.
+    /// Observes the cluster once, asks the task for the next step, and performs it: applies an action, or saves the
+    /// operation record. An `Err` from the task is only a reason to wait, while `Refuse` and `Abort` fail the command.
     ///
-    /// `Soak` saves its record only once `plan` has returned it without interruption for the whole soak period.
-    async fn step(&mut self, plan: &impl Fn(&World, &Record, &[Action]) -> Plan) -> Result<Outcome> {
+    /// `Soak` saves its record only once the task has returned it without interruption for the whole soak period.
+    async fn step(&mut self, task: Task<'_>) -> Result<Outcome> {
         // Any outcome but `Soaking` restarts the soak period.
         let healthy_since = self.healthy_since.take();
         let observed_at = Timestamp::now();
         let world = self.clients.observe().await?;
+        self.tally.update(task, &world, &self.lock.record());
 
         // If this run paused etcd, wait once for the backup replica to copy the final snapshot, before the next steps
         // terminate the controllers.
@@ -101,7 +120,7 @@ impl<'a> Driver<'a> {
             return Ok(Outcome::Advanced);
         }
 
-        let (record, outcome) = match plan(&world, &self.lock.record(), &self.applied) {
+        let (record, outcome) = match task.plan(&world, &self.lock.record(), &self.applied) {
             Err(problem) => return Ok(Outcome::Blocked(problem)),
             Ok(Step::Refuse(problem)) => return Err(problem.into()),
             Ok(Step::Abort(record, problem)) => {

@@ -161,12 +161,11 @@ pub(crate) fn targets(world: &World) -> Result<Option<&BTreeMap<String, String>>
 
 /// Checks that a node group has launched its desired capacity.
 pub(crate) fn capacity(world: &World, node_group: &NodeGroup) -> Result<(), Problem> {
-    launched(world, node_group, world.group_of(node_group)?.size.desired)
+    launched(node_group, world.workers_of(node_group).len(), world.group_of(node_group)?.size.desired)
 }
 
-/// Checks that a node group has at least `wanted` workers.
-pub(super) fn launched(world: &World, node_group: &NodeGroup, wanted: i32) -> Result<(), Problem> {
-    let count = world.workers_of(node_group).len();
+/// Checks that the `count` of a node group's workers is at least `wanted`.
+pub(super) fn launched(node_group: &NodeGroup, count: usize, wanted: i32) -> Result<(), Problem> {
     if count >= usize::try_from(wanted).unwrap_or_default() {
         return Ok(());
     }

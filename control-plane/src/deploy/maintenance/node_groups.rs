@@ -20,7 +20,14 @@ pub(super) async fn read(Deployed { target, stack, features, .. }: &Deployed) ->
     let (deployed, released) = (&template, released.as_ref().unwrap_or(&template));
     let settings = target.file.addons(&target.cluster, addons::Facts::default()).settings;
     let runs_traefik = addons::catalog(&settings)?.iter().any(|addon| addon.name == "traefik" && addon.enabled);
-    Ok(summarize(features, &serde_json::from_str(deployed)?, &serde_json::from_str(released)?, runs_traefik))
+
+    let mut groups =
+        summarize(features, &serde_json::from_str(deployed)?, &serde_json::from_str(released)?, runs_traefik);
+    for group in &mut groups {
+        let configured = target.cluster.node_groups.iter().find(|configured| configured.name == group.name);
+        group.max_surge = configured.and_then(|configured| configured.max_surge);
+    }
+    Ok(groups)
 }
 
 /// Moves the node groups to their latest launch template versions, which replaces no instance. Returns their new state.
@@ -45,6 +52,7 @@ fn summarize(features: &FeatureOutputs, deployed: &Value, released: &Value, runs
             group: outputs.group.clone(),
             template_version: outputs.template_version.clone(),
             max_size,
+            max_surge: None,
             runs_traefik,
             has_paused_limits: !deployed["Metadata"]["MaxSize"].is_null(),
             is_held: launches(deployed) != launches(released),

@@ -1,11 +1,11 @@
-//! Lists, cordons and deletes Nodes.
+//! Lists, cordons, taints and deletes Nodes.
 
 use super::world;
 use crate::code::Code;
 use crate::node::boot::plan::CONTROLLER_LABEL;
 use crate::support::pods;
 use crate::support::progress::Progress;
-use k8s_openapi::api::core::v1::Node;
+use k8s_openapi::api::core::v1::{Node, Taint};
 use kube::api::{Api, DeleteParams, ListParams, Patch, PatchParams};
 use kube::{Client, ResourceExt as _, Result};
 use serde_json::json;
@@ -13,6 +13,7 @@ use std::time::Duration;
 
 /// Marks a cordon by `roll` or `pause`, so that `resume` leaves an operator's cordon in place.
 const DRAINED: &str = "control-plane.e2d/drained";
+const OUTDATED_TAINT: &str = "control-plane.e2d/outdated";
 const DETACH_TIMEOUT: Duration = Duration::from_mins(2);
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
 
@@ -37,6 +38,7 @@ fn summarize(node: Node) -> world::Node {
         has_volumes: status.volumes_attached.is_some_and(|volumes| !volumes.is_empty()),
         is_cordoned: spec.unschedulable == Some(true),
         is_drained: is_marked && spec.unschedulable == Some(true),
+        is_tainted: spec.taints.iter().flatten().any(|taint| taint.key == OUTDATED_TAINT),
     }
 }
 
@@ -48,6 +50,20 @@ pub(super) async fn set_cordon(client: &Client, name: &str, cordoned: bool) -> R
         return Ok(());
     }
     let patch = json!({"metadata": {"annotations": {DRAINED: cordoned.then_some("true")}}, "spec": {"unschedulable": cordoned}});
+    api.patch(name, &PatchParams::default(), &Patch::Merge(patch)).await.map(drop)
+}
+
+/// Makes the scheduler prefer other Nodes. Unlike a cordon, this takes no capacity away.
+pub(super) async fn taint_outdated(client: &Client, name: &str) -> Result<()> {
+    let api = Api::<Node>::all(client.clone());
+    let Some(node) = api.get_opt(name).await? else { return Ok(()) };
+
+    let mut taints = node.spec.and_then(|spec| spec.taints).unwrap_or_default();
+    taints.retain(|taint| taint.key != OUTDATED_TAINT);
+    taints.push(Taint { key: OUTDATED_TAINT.into(), effect: "PreferNoSchedule".into(), ..Taint::default() });
+
+    // The patch replaces all taints, so it must fail if another has been added meanwhile.
+    let patch = json!({"metadata": {"resourceVersion": node.metadata.resource_version}, "spec": {"taints": taints}});
     api.patch(name, &PatchParams::default(), &Patch::Merge(patch)).await.map(drop)
 }
 

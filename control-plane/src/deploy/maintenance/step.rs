@@ -29,9 +29,11 @@ pub(super) enum Step {
 pub(super) enum Action {
     Drain { nodes: Vec<String>, removal: Removal },
     Uncordon(Vec<String>),
+    Taint(Vec<String>),
     DeleteNodes(Vec<String>),
     Terminate(String),
     SetCapacity { group: String, desired: i32 },
+    CancelLaunches { group: String, size: Size, cause: String },
     Resize { group: String, size: Size },
     Protect { group: String, instances: Vec<String> },
     Unprotect { group: String, instances: Vec<String> },
@@ -57,9 +59,13 @@ impl fmt::Display for Action {
         match self {
             Self::Drain { nodes, .. } => write!(f, "draining Node {}", summarize(nodes)),
             Self::Uncordon(nodes) => write!(f, "uncordoning Node {}", summarize(nodes)),
+            Self::Taint(nodes) => write!(f, "tainting outdated Node {}", summarize(nodes)),
             Self::DeleteNodes(nodes) => write!(f, "deleting Node {}", summarize(nodes)),
             Self::Terminate(instance) => write!(f, "terminating {instance}"),
             Self::SetCapacity { group, desired } => write!(f, "scaling {group} to {desired}"),
+            Self::CancelLaunches { group, size: Size { desired, .. }, cause } => {
+                write!(f, "continuing with the {desired} workers that {group} could launch: {cause}")
+            }
             Self::Resize { group, size } => write!(f, "scaling {group} to {size}"),
             Self::Protect { instances, .. } => write!(f, "protecting {} from scale-in", summarize(instances)),
             Self::Unprotect { instances, .. } => {

@@ -4,6 +4,7 @@ use super::api_targets::ApiTargets;
 use crate::code::Code;
 use crate::deploy::operation::Snapshot;
 use control_plane_aws::{Group, GroupInstance, Interface, Launch};
+use control_plane_stack::MaxSurge;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -54,6 +55,8 @@ pub(crate) struct NodeGroup {
     pub(crate) template_version: String,
     /// The maximum size in the template.
     pub(crate) max_size: Option<i32>,
+    /// From the cluster file, not the stack.
+    pub(crate) max_surge: Option<MaxSurge>,
     /// Whether `up` last ran during a pause, and so has not applied the size limits of the cluster file.
     pub(crate) has_paused_limits: bool,
     /// Whether its workers run Traefik, without which they never pass the load balancer's health check.
@@ -120,6 +123,8 @@ pub(crate) struct Node {
     pub(crate) is_cordoned: bool,
     /// Whether `roll` or `pause` cordoned it.
     pub(crate) is_drained: bool,
+    /// Whether `roll` has tainted it, so that the scheduler prefers other Nodes.
+    pub(crate) is_tainted: bool,
 }
 
 /// A reason to wait or to stop.

@@ -75,6 +75,29 @@ pub(crate) struct Surge {
     pub(crate) volume_zones: BTreeSet<String>,
     /// Whether no worker was launched in the right zone, so that the extra ones are only being removed.
     pub(crate) is_abandoned: bool,
+    /// Set if the group grows by several workers. Only the sizes and `volume_zones` then apply.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) batch: Option<Batch>,
+}
+
+/// The replacement of several workers at once.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Batch {
+    /// The desired capacity that the group grows to.
+    pub(crate) target: i32,
+    /// How many more workers may be terminated.
+    pub(crate) surplus: usize,
+    /// Every worker that has been chosen for termination.
+    pub(crate) chosen: BTreeSet<String>,
+    /// Those whose termination Auto Scaling has accepted.
+    pub(crate) terminated: BTreeSet<String>,
+}
+
+impl Surge {
+    /// Returns the desired capacity that the group grows to.
+    pub(crate) fn target(&self) -> i32 {
+        self.batch.as_ref().map_or(self.desired + 1, |batch| batch.target)
+    }
 }
 
 /// The controller being replaced.

@@ -7,6 +7,7 @@ use crate::deploy::maintenance::step::{Action, Plan, Removal, Step};
 use crate::deploy::maintenance::world::{Controller, EtcdState, NodeGroup, Problem, World};
 use crate::deploy::maintenance::{health, skew};
 use crate::deploy::operation::{Activity, Record, Replacement, Roll};
+use control_plane_stack::MaxSurge;
 
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct RollOptions<'a> {
@@ -14,7 +15,15 @@ pub(crate) struct RollOptions<'a> {
     pub(crate) force: bool,
     /// Whether to bypass disruption budgets.
     pub(crate) disable_eviction: bool,
+    /// Overrides the setting of every node group.
+    pub(crate) max_surge: Option<MaxSurge>,
     pub(crate) scope: Scope<'a>,
+}
+
+impl RollOptions<'_> {
+    pub(crate) fn max_surge_of(self, node_group: &NodeGroup) -> Option<MaxSurge> {
+        self.max_surge.or(node_group.max_surge)
+    }
 }
 
 /// The instances that a roll may replace. In any scope, it finishes replacing a controller that it has started on.

@@ -7,6 +7,10 @@
 //! Auto Scaling launches in the zone with the fewest instances, but a volume needs a worker in its own zone. If the new
 //! worker is in another zone, a nested surge adds one more, until a worker is launched in the volume's zone. The surges
 //! end in reverse order, and each terminates one worker.
+//!
+//! With `max_surge`, a [`batch`] replaces several workers at once wherever that is safe.
+
+mod batch;
 
 use super::capacity;
 use crate::code::Code;
@@ -15,6 +19,7 @@ use crate::deploy::maintenance::step::{Action, Removal};
 use crate::deploy::maintenance::world::{Node, NodeGroup, Problem, Worker, World};
 use crate::deploy::operation::Surge;
 use control_plane_aws::{Group, GroupInstance, Size};
+use control_plane_stack::MaxSurge;
 use std::cmp::Reverse;
 use std::iter;
 
@@ -29,6 +34,7 @@ pub(super) struct Replacing<'a> {
     pub(super) forced: &'a [String],
     pub(super) applied: &'a [Action],
     pub(super) removal: Removal,
+    pub(super) max_surge: Option<MaxSurge>,
 }
 
 pub(super) enum Next {
@@ -52,8 +58,11 @@ impl Replacing<'_> {
         let Size { min, max, desired } = self.group.size;
         let Some(surge) = surge else {
             self.check_cluster()?;
-            return Ok(Next::Save(Surge { desired, max, ..Surge::default() }));
+            return Ok(Next::Save(Surge { desired, max, batch: self.plan_batch(), ..Surge::default() }));
         };
+        if let Some(batch) = &surge.batch {
+            return self.next_in_batch(surge, batch);
+        }
 
         // A worker has been chosen for termination.
         if let Some(id) = &surge.instance {
@@ -66,7 +75,7 @@ impl Replacing<'_> {
             let has_left = self.instance(id).is_none_or(GroupInstance::is_terminating);
             let has_shrunk = desired <= surge.desired;
             if surge.is_terminated || (has_left && has_shrunk) {
-                return self.clean_up(surge, id);
+                return self.clean_up(surge, &[id]);
             }
         }
 
@@ -84,7 +93,7 @@ impl Replacing<'_> {
         if is_resized || surge.is_abandoned || !has_worker_to_replace() {
             return Ok(self.end(surge));
         }
-        Ok(Next::Apply(self.grow(&workers)))
+        Ok(Next::Apply(self.grow(surge, &workers)))
     }
 
     fn instance(&self, id: &str) -> Option<&GroupInstance> {
@@ -97,20 +106,25 @@ impl Replacing<'_> {
         health::targets(self.world).map(drop)
     }
 
-    fn grow(&self, workers: &[Worker<'_>]) -> Action {
+    fn grow(&self, surge: &Surge, workers: &[Worker<'_>]) -> Action {
         let (group, size) = (self.group.name.clone(), self.group.size);
-        let desired = size.desired + 1;
+        let desired = surge.target();
         if desired <= size.max {
             return Action::SetCapacity { group, desired };
         }
+
         // If the new worker fails, the `up` that fixes it resets the maximum. Auto Scaling would then terminate the
         // worker with the oldest launch template version, and keep the failed one.
+        self.protect_outdated(workers).unwrap_or(Action::Resize { group, size: Size { max: desired, desired, ..size } })
+    }
+
+    fn protect_outdated(&self, workers: &[Worker<'_>]) -> Option<Action> {
         let exposed = workers.iter().filter(|one| needs_replacement(one, self.forced) && one.ready_node().is_some());
         let instances: Vec<String> =
             exposed.filter(|one| !one.instance.protected).map(|one| one.instance.id.clone()).collect();
-        let protect = (!instances.is_empty()).then(|| Action::Protect { group: group.clone(), instances });
-        let resize = Action::Resize { group, size: Size { max: desired, desired, ..size } };
-        protect.filter(|protect| !self.applied.contains(protect)).unwrap_or(resize)
+
+        let protect = (!instances.is_empty()).then(|| Action::Protect { group: self.group.name.clone(), instances });
+        protect.filter(|protect| !self.applied.contains(protect))
     }
 
     /// Returns the next step in taking one worker out of a group that has grown by one: record the choice, remove its
@@ -120,15 +134,12 @@ impl Replacing<'_> {
     /// yet.
     fn remove_one_worker(&self, surge: &Surge, workers: &[Worker<'_>]) -> Result<Next, Problem> {
         self.check_cluster()?;
-        health::launched(self.world, self.node_group, surge.desired + 1).map_err(with_recovery_hint)?;
+        health::launched(self.node_group, workers.len(), surge.target()).map_err(with_recovery_hint)?;
 
         let Some(chosen) = self.choose(surge, workers) else { return Ok(self.end(surge)) };
         let id = &chosen.instance.id;
-        let others = || workers.iter().filter(|worker| worker.instance.id != *id);
-
-        let up_to_date = others().filter(|worker| !needs_replacement(worker, self.forced));
-        let unhealthy = up_to_date.filter_map(|worker| health::worker(self.world, worker).err());
-        Problem::of_machines(unhealthy).map_err(with_recovery_hint)?;
+        let staying: Vec<Worker<'_>> = workers.iter().filter(|worker| worker.instance.id != *id).copied().collect();
+        self.check_up_to_date(&staying)?;
 
         // Pods with volumes cannot move to another zone. If this worker must go, add another in the hope that it
         // launches in the same zone. Otherwise, keep it.
@@ -136,35 +147,42 @@ impl Replacing<'_> {
             return Ok(if needs_replacement(chosen, self.forced) { self.grow_further(surge) } else { self.end(surge) });
         }
 
-        // The termination handler cordons a Spot worker two minutes before it is gone.
-        let is_cordoned = |worker: &Worker<'_>| worker.node.is_some_and(|node| node.is_cordoned);
-        let needs_schedulable_worker = chosen.ready_node().is_some() && surge.desired > 0;
-        if needs_schedulable_worker && others().all(is_cordoned) {
-            let message = format!("cannot drain {chosen}: all other workers of the group are cordoned");
-            return Err(Problem::new(Code::WorkerNotReady, message, "see `kubectl get nodes`, and uncordon one"));
-        }
+        check_schedulable(chosen, surge, &staying)?;
 
         let is_choice_recorded = surge.instance.as_ref() == Some(id);
         if !is_choice_recorded {
             let mut surge = Surge { instance: Some(id.clone()), ..surge.clone() };
-            // The drain detaches the volumes, so remember that their zone needs a worker.
-            if let Some(zone) = chosen.zone()
-                && has_volumes(chosen)
-            {
-                surge.volume_zones.insert(zone.clone());
-            }
+            remember_volumes(&mut surge, chosen);
             return Ok(Next::Save(surge));
         }
 
-        // From the drain on, this is the worker that a scale-in should take.
-        let unprotect = Action::Unprotect { group: self.group.name.clone(), instances: vec![id.clone()] };
-        if chosen.instance.protected && !self.applied.contains(&unprotect) {
-            return Ok(Next::Apply(unprotect));
-        }
-
-        // There is no drain if this run has already done it, or if the Node is missing or not Ready.
-        let action = self.drain(chosen.node).unwrap_or_else(|| Action::Terminate(id.clone()));
+        let action = self.vacate(&[*chosen], &staying).unwrap_or_else(|| Action::Terminate(id.clone()));
         Ok(Next::Apply(action))
+    }
+
+    /// Checks the health of those among these workers that need no replacement.
+    fn check_up_to_date(&self, workers: &[Worker<'_>]) -> Result<(), Problem> {
+        let up_to_date = workers.iter().filter(|worker| !needs_replacement(worker, self.forced));
+        let unhealthy = up_to_date.filter_map(|worker| health::worker(self.world, worker).err());
+        Problem::of_machines(unhealthy).map_err(with_recovery_hint)
+    }
+
+    /// Returns the next action that must precede the termination of the `leaving` workers.
+    fn vacate(&self, leaving: &[Worker<'_>], staying: &[Worker<'_>]) -> Option<Action> {
+        // From the drain on, these are the workers that a scale-in should take.
+        let protected = leaving.iter().filter(|worker| worker.instance.protected);
+        let instances: Vec<String> = protected.map(|worker| worker.instance.id.clone()).collect();
+        let unprotect =
+            (!instances.is_empty()).then(|| Action::Unprotect { group: self.group.name.clone(), instances });
+
+        // A Pod that moved to another outdated worker would be evicted again.
+        let outdated = staying.iter().filter(|worker| needs_replacement(worker, self.forced));
+        let untainted = outdated.filter_map(|worker| worker.node).filter(|node| !node.is_tainted);
+        let nodes: Vec<String> = untainted.map(|node| node.name.clone()).collect();
+        let taint = (self.max_surge.is_some() && !nodes.is_empty()).then_some(Action::Taint(nodes));
+
+        let preparation = unprotect.into_iter().chain(taint).find(|action| !self.applied.contains(action));
+        preparation.or_else(|| self.drain(leaving.iter().filter_map(|worker| worker.node)))
     }
 
     /// Starts another surge, in the hope that its worker is launched in the zone of the volumes.
@@ -180,40 +198,65 @@ impl Replacing<'_> {
     /// Chooses the worker whose loss costs least: a failed one, then a cordoned one, then one in the zone with the most
     /// workers, so that Auto Scaling need not rebalance. If none is outdated, chooses an up-to-date one, because the
     /// group must still shrink.
-    fn choose<'a>(&self, surge: &Surge, workers: &'a [Worker<'a>]) -> Option<&'a Worker<'a>> {
-        workers.iter().filter(|worker| !(surge.is_abandoned && needs_replacement(worker, self.forced))).min_by_key(
-            |worker| {
-                (
-                    !needs_replacement(worker, self.forced),
-                    is_last_in_volume_zone(worker, surge, workers),
-                    worker.ready_node().is_some(),
-                    health::target(self.world, worker).is_ok(),
-                    !worker.node.is_some_and(|node| node.is_cordoned),
-                    Reverse(workers.iter().filter(|other| other.zone() == worker.zone()).count()),
-                    worker.instance.id.clone(),
-                )
-            },
-        )
+    fn choose<'a, 'w>(&self, surge: &Surge, workers: &'a [Worker<'w>]) -> Option<&'a Worker<'w>> {
+        let must_stay = |worker: &Worker<'_>| {
+            let is_given_up = surge.is_abandoned && needs_replacement(worker, self.forced);
+            // A batch does not grow further to reach a zone.
+            is_given_up || (surge.batch.is_some() && is_last_in_volume_zone(worker, surge, workers))
+        };
+
+        workers.iter().filter(|worker| !must_stay(worker)).min_by_key(|worker| {
+            (
+                !needs_replacement(worker, self.forced),
+                is_last_in_volume_zone(worker, surge, workers),
+                worker.ready_node().is_some(),
+                health::target(self.world, worker).is_ok(),
+                !worker.node.is_some_and(|node| node.is_cordoned),
+                Reverse(workers.iter().filter(|other| other.zone() == worker.zone()).count()),
+                worker.instance.id.clone(),
+            )
+        })
     }
 
-    /// Drains a Node once per run. Pods on a Node that is not Ready would never finish terminating.
-    fn drain(&self, node: Option<&Node>) -> Option<Action> {
-        let drain = Action::drain(node.filter(|node| node.is_ready)?, self.removal);
-        (!self.applied.contains(&drain)).then_some(drain)
+    /// Drains each Node once per run. Pods on a Node that is not Ready would never finish terminating.
+    fn drain<'a>(&self, nodes: impl IntoIterator<Item = &'a Node>) -> Option<Action> {
+        let due = nodes.into_iter().filter(|node| node.is_ready && !self.has_drained(node));
+        let nodes: Vec<String> = due.map(|node| node.name.clone()).collect();
+        (!nodes.is_empty()).then_some(Action::Drain { nodes, removal: self.removal })
     }
 
-    /// Follows the termination of a worker, and deletes its Node.
-    fn clean_up(&self, surge: &Surge, id: &str) -> Result<Next, Problem> {
+    fn has_drained(&self, node: &Node) -> bool {
+        let mut actions = self.applied.iter();
+        let is_applied =
+            actions.any(|action| matches!(action, Action::Drain { nodes, .. } if nodes.contains(&node.name)));
+
+        // A Node that has been uncordoned since may have new Pods.
+        is_applied && node.is_cordoned
+    }
+
+    /// Follows the termination of these workers, and then ends the surge.
+    fn clean_up(&self, surge: &Surge, ids: &[&String]) -> Result<Next, Problem> {
         // This comes first, because the cluster autoscaler could use the raised maximum.
         if let Some(action) = self.restore_max(surge) {
             return Ok(Next::Apply(action));
         }
-        let node = self.world.node_on(id);
-        let Some(instance) = self.instance(id) else {
-            return Ok(
-                node.map_or_else(|| self.end(surge), |node| Next::Apply(Action::DeleteNodes(vec![node.name.clone()])))
-            );
-        };
+
+        let mut waits = Vec::new();
+        for instance in ids.iter().filter_map(|id| self.instance(id)) {
+            match self.complete_termination(instance) {
+                Ok(action) => return Ok(Next::Apply(action)),
+                Err(problem) => waits.push(problem),
+            }
+        }
+        Problem::of_machines(waits)?;
+
+        let nodes: Vec<String> =
+            ids.iter().filter_map(|id| self.world.node_on(id)).map(|node| node.name.clone()).collect();
+        Ok(if nodes.is_empty() { self.end(surge) } else { Next::Apply(Action::DeleteNodes(nodes)) })
+    }
+
+    fn complete_termination(&self, instance: &GroupInstance) -> Result<Action, Problem> {
+        let id = &instance.id;
         let wait =
             |message: String| Err(Problem::new(Code::GroupNotEmpty, message, health::activities(&self.group.name)));
         if health::targets(self.world)?.and_then(|targets| targets.get(id)).is_some_and(|state| state != "unused") {
@@ -222,7 +265,7 @@ impl Replacing<'_> {
         // Without the list of Nodes, it is unknown whether the worker still has Pods.
         let is_known = |other: &String| other == id && self.world.nodes.is_ok();
         match capacity::complete_hooks(self.group, self.applied, is_known) {
-            Some(complete) => Ok(Next::Apply(self.drain(node).unwrap_or(complete))),
+            Some(complete) => Ok(self.drain(self.world.node_on(id)).unwrap_or(complete)),
             None => wait(format!("waiting for {} to terminate {id} ({})", self.group.name, instance.lifecycle)),
         }
     }
@@ -247,14 +290,35 @@ impl Replacing<'_> {
         Next::Done(workers.iter().filter(|_| surge.is_abandoned).find(is_stuck).map(stranded))
     }
 
-    /// Lowers the maximum that `grow` raised, unless `up` or an operator has set the limits since.
     fn restore_max(&self, surge: &Surge) -> Option<Action> {
-        let Size { min, max, desired } = self.group.size;
-        let is_raised = surge.desired == surge.max && max == surge.max + 1;
+        let Size { min, desired, .. } = self.group.size;
         let size = Size { min, max: surge.max, desired: desired.min(surge.max) };
-        (is_raised && min <= surge.max && self.node_group.max_size != Some(max))
-            .then(|| Action::Resize { group: self.group.name.clone(), size })
+        self.has_raised_max(surge).then(|| Action::Resize { group: self.group.name.clone(), size })
     }
+
+    /// Returns whether the maximum is one that `grow` raised, and that neither `up` nor an operator has set since.
+    fn has_raised_max(&self, surge: &Surge) -> bool {
+        let Size { min, max, .. } = self.group.size;
+        let is_raised = surge.max < max && max <= surge.target();
+        is_raised && min <= surge.max && self.node_group.max_size != Some(max)
+    }
+}
+
+/// The termination handler cordons a Spot worker two minutes before it is gone.
+fn check_schedulable(leaving: &Worker<'_>, surge: &Surge, staying: &[Worker<'_>]) -> Result<(), Problem> {
+    let needs_schedulable_worker = leaving.ready_node().is_some() && surge.desired > 0;
+    let all_are_cordoned = staying.iter().all(|worker| worker.node.is_some_and(|node| node.is_cordoned));
+
+    if needs_schedulable_worker && all_are_cordoned {
+        let message = format!("cannot drain {leaving}: all other workers of the group are cordoned");
+        return Err(Problem::new(Code::WorkerNotReady, message, "see `kubectl get nodes`, and uncordon one"));
+    }
+    Ok(())
+}
+
+/// A drain detaches the worker's volumes, but their zone still needs a worker.
+fn remember_volumes(surge: &mut Surge, leaving: &Worker<'_>) {
+    surge.volume_zones.extend(leaving.zone().filter(|_| has_volumes(leaving)).cloned());
 }
 
 fn has_volumes(worker: &Worker<'_>) -> bool {

@@ -1,4 +1,4 @@
-//! Plans the second half of a roll: releases the node groups, then replaces their workers one at a time.
+//! Plans the second half of a roll: releases the node groups, then replaces their workers.
 
 use super::roll::{self, RollOptions};
 use super::surge::{self, Next, Replacing};
@@ -57,7 +57,8 @@ pub(super) fn next(
     }
 
     let removal = if options.disable_eviction { Removal::Delete } else { Removal::Evict };
-    let replacing = Replacing { world, node_group, group, forced: &roll.forced, applied, removal };
+    let max_surge = options.max_surge_of(node_group);
+    let replacing = Replacing { world, node_group, group, forced: &roll.forced, applied, removal, max_surge };
     let mut roll = roll.clone();
     let failure = match replacing.next(roll.surges.get(&group.name))? {
         Next::Apply(action) => return Ok(Some(Step::Apply(action))),

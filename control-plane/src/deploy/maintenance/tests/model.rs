@@ -173,7 +173,12 @@ impl Model {
                 }
             }
             Action::Uncordon(names) => {
-                self.nodes.iter_mut().for_each(|node| node.is_drained &= !names.contains(&node.name));
+                for node in self.nodes.iter_mut().filter(|node| names.contains(&node.name)) {
+                    (node.is_drained, node.is_cordoned) = (false, false);
+                }
+            }
+            Action::Taint(names) => {
+                self.nodes.iter_mut().for_each(|node| node.is_tainted |= names.contains(&node.name));
             }
             Action::DeleteNodes(names) => {
                 assert!(
@@ -189,7 +194,9 @@ impl Model {
                 controller.group.size.desired -= 1;
             }
             Action::SetCapacity { group, desired } => self.group(group).size.desired = *desired,
-            Action::Resize { group, size } => self.group(group).size = *size,
+            Action::Resize { group, size } | Action::CancelLaunches { group, size, .. } => {
+                self.group(group).size = *size;
+            }
             Action::Protect { .. } | Action::CompleteHooks { .. } | Action::ReleaseNodeGroups => {
                 panic!("{action} is only for node groups")
             }

@@ -3,6 +3,7 @@
 use super::model::{BROKEN, MAX_STEPS, Model, NO_INGRESS};
 use super::{PAUSE, RESUME, roll, state};
 use crate::code::Code;
+use crate::deploy::maintenance::tally::Tally;
 use crate::deploy::maintenance::{RollOptions, Scope, Task};
 use crate::deploy::operation::Record;
 use crate::deploy::status::{Status, Summary};
@@ -29,11 +30,11 @@ fn roll_only(scope: Scope<'_>, force: bool) -> Task<'_> {
     Task::Roll { options: RollOptions { force, scope, ..RollOptions::default() }, soak: Duration::ZERO }
 }
 
-fn ids(model: &Model) -> Vec<String> {
+pub(super) fn ids(model: &Model) -> Vec<String> {
     model.world.workers().map(|worker| worker.instance.id.clone()).collect()
 }
 
-fn assert_settled(model: &Model, groups: &[(&str, Size)]) {
+pub(super) fn assert_settled(model: &Model, groups: &[(&str, Size)]) {
     let world = &model.world;
     assert_eq!((state(model), &model.record), ("healthy", &Record { started: true, ..Record::default() }));
     assert!(world.workers().all(|one| !one.is_outdated && !one.instance.protected && !one.node.unwrap().is_drained));
@@ -262,4 +263,23 @@ fn status_counts_workers_and_targets_and_a_booting_worker_is_no_fault() {
         json!(["elastic", 3, 2, 2])
     );
     assert_eq!(json["agent_groups"].as_array().unwrap().len(), 2);
+}
+
+#[test]
+fn progress_counts_the_machines_of_each_task_up_to_a_fixed_total() {
+    let mut model = outdated(&[SOLE, ELASTIC]);
+
+    // A pause also stops the four workers outside the node groups.
+    for (task, total) in [(roll(false), 3), (PAUSE, 10), (RESUME, 6)] {
+        let (mut tally, mut labels) = (Tally::default(), Vec::new());
+        let observe = |model: &mut Model, _| {
+            tally.update(task, &model.world, &model.record);
+            labels.push(tally.label("waiting"));
+        };
+
+        model.run_with(task, MAX_STEPS, observe).unwrap();
+
+        assert_eq!(labels[0], format!("0 of {total} machines done; waiting"));
+        assert_eq!(labels.pop().unwrap(), format!("{total} of {total} machines done; waiting"));
+    }
 }

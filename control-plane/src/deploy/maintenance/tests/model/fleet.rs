@@ -6,7 +6,7 @@ use super::{BROKEN, Model, node};
 use crate::deploy::maintenance::step::{Action, Removal};
 use crate::deploy::maintenance::world::{Controller, Node, NodeGroup};
 use control_plane_aws::{Group, GroupInstance, Size};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The launch template version whose workers join, but fail the load balancer's health check.
 pub(crate) const NO_INGRESS: &str = "no-ingress";
@@ -23,6 +23,14 @@ pub(crate) struct Fleet {
     pub(crate) expired_hooks: usize,
     /// The zones that the groups launch in, the one with the fewest workers first. The default is only `a`.
     pub(crate) zones: Vec<&'static str>,
+    /// The most workers that EC2 runs for one group.
+    pub(crate) quota: Option<usize>,
+    /// The number of serving, schedulable workers that a drain must leave.
+    pub(crate) min_capacity: Option<usize>,
+    /// The Nodes of each drain.
+    pub(crate) drains: Vec<Vec<String>>,
+    /// The Nodes that the scheduler could have preferred for an evicted Pod.
+    pub(crate) destinations: BTreeSet<String>,
     zone_of: BTreeMap<String, &'static str>,
     /// The zones that must always have a worker.
     volume_zones: Vec<&'static str>,
@@ -48,6 +56,8 @@ impl Model {
             self.fleet.sizes.insert(name.into(), size);
         }
         self.deploy_workers("1");
+        let largest = sizes.iter().map(|(_, size)| size.desired).max().unwrap_or_default();
+        (0..largest).for_each(|_| self.tick());
         self.settle();
         self
     }
@@ -81,10 +91,7 @@ impl Model {
     pub(super) fn apply_to_fleet(&mut self, action: &Action) -> bool {
         match action {
             Action::Drain { nodes, removal: Removal::Evict } if self.fleet.since.contains_key(&nodes[0]) => {
-                self.assert_replaceable(&nodes[0]);
-                let node = self.nodes.iter_mut().find(|node| node.name == nodes[0]).unwrap();
-                (node.is_drained, node.is_cordoned) = (true, true);
-                node.has_volumes = false;
+                self.evict(nodes);
             }
             Action::Terminate(id) if self.fleet.since.contains_key(id) => {
                 self.assert_replaceable(id);
@@ -115,6 +122,29 @@ impl Model {
         true
     }
 
+    fn evict(&mut self, names: &[String]) {
+        let capacity_before = self.usable_nodes().count();
+        for name in names {
+            self.assert_replaceable(name);
+            let node = self.nodes.iter_mut().find(|node| node.name == *name).unwrap();
+            (node.is_drained, node.is_cordoned) = (true, true);
+            node.has_volumes = false;
+        }
+
+        let capacity = self.usable_nodes().count();
+        let needed = self.fleet.min_capacity.unwrap_or_default().min(capacity_before);
+        assert!(capacity >= needed, "{capacity} workers are left for Pods");
+
+        let preferred: Vec<String> =
+            self.usable_nodes().filter(|node| !node.is_tainted).map(|node| node.name.clone()).collect();
+        self.fleet.destinations.extend(preferred);
+        self.fleet.drains.push(names.to_vec());
+    }
+
+    fn usable_nodes(&self) -> impl Iterator<Item = &Node> {
+        self.nodes.iter().filter(|node| !node.is_cordoned && self.target(&node.name) == Some("healthy"))
+    }
+
     fn group_with(&mut self, id: &str) -> &mut Group {
         self.world.agents.iter_mut().find(|group| group.instances.iter().any(|one| one.id == id)).unwrap()
     }
@@ -127,7 +157,9 @@ impl Model {
         let group = self.group_with(id).clone();
         let serves = |id: &str| self.target(id) == Some("healthy");
         let others = group.instances.iter().filter(|one| one.id != id && serves(&one.id)).count();
-        let needed = usize::try_from(self.fleet.sizes[&group.name].desired.min(group.size.desired - 1).max(0)).unwrap();
+        let by_size =
+            usize::try_from(self.fleet.sizes[&group.name].desired.min(group.size.desired - 1).max(0)).unwrap();
+        let needed = self.fleet.min_capacity.unwrap_or(by_size);
         assert!(!serves(id) || others >= needed, "only {others} of {needed} workers would serve without {id}");
     }
 
@@ -137,7 +169,8 @@ impl Model {
             if !self.fleet.sizes.contains_key(&group.name) {
                 continue;
             }
-            self.fleet.scale(group, now);
+            let node_group = self.world.node_groups.iter_mut().find(|one| one.group == group.name).unwrap();
+            node_group.launch_failure = self.fleet.scale(group, now).err();
             for GroupInstance { id, lifecycle, template_version, .. } in &group.instances {
                 let (age, version) = (now - self.fleet.since[id], template_version.as_deref().unwrap());
                 let state = match lifecycle.as_str() {
@@ -165,7 +198,7 @@ impl Model {
 
 impl Fleet {
     /// Moves a group one step towards its desired capacity. Like Auto Scaling, it scales in the oldest version first.
-    fn scale(&mut self, group: &mut Group, now: i64) {
+    fn scale(&mut self, group: &mut Group, now: i64) -> Result<(), String> {
         assert!((group.size.min..=group.size.max).contains(&group.size.desired), "{group:?}");
         let before = group.instances.len();
         group.instances.retain(|one| !one.awaits_termination_hook() || now - self.since[&one.id] < HOOK_TICKS);
@@ -178,6 +211,9 @@ impl Fleet {
         let count = group.instances.iter().filter(|one| !one.is_terminating()).count();
         let desired = usize::try_from(group.size.desired).unwrap();
         if count < desired {
+            if self.quota.is_some_and(|quota| count >= quota) {
+                return Err("VcpuLimitExceeded".into());
+            }
             let (id, template_version) = (format!("i-{}-{now:04}", group.name), group.template_version.clone());
             let workers_in = |zone: &&str| {
                 group.instances.iter().filter(|one| !one.is_terminating() && self.zone_of[&one.id] == *zone).count()
@@ -197,5 +233,6 @@ impl Fleet {
             oldest.lifecycle = "Terminating".into();
             self.since.insert(oldest.id.clone(), now);
         }
+        Ok(())
     }
 }
