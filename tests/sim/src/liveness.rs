@@ -40,7 +40,13 @@ pub(crate) fn poll(sim: &mut Sim, h: usize, boot: BootId, count: u64, at: Moment
     let is_current = |process: &&mut crate::host::Process| (process.boot, process.liveness_polls) == (boot, count);
     let Some(process) = host.process.as_mut().filter(is_current) else { return };
     let Some(duty) = process.duty.clone() else { return };
-    let only_reads = host.is_duplicate && sim.setup.mutant == Some(Mutant::CopyNeverRegisters);
+
+    let only_reads = match sim.setup.mutant {
+        Some(Mutant::CopyNeverRegisters) => host.is_duplicate,
+        // Otherwise the store fences one of the two, and hides that gossip does not.
+        Some(Mutant::NameIdentifiesOriginal) => true,
+        _ => false,
+    };
     let result = if host.access.is_available() {
         let record = sim.stores[host.store].liveness.entry(duty.cluster).or_default();
         if let Some(next) = duty.update(record).filter(|_| !only_reads) {

@@ -106,11 +106,11 @@ caught! {
     catches_shared_machine_id_taken_for_the_same_machine: MachineIdIsProof breaks S1, seed 0;
     catches_restore_during_the_last_snapshot: ShutdownIgnoresChallenge breaks S1, seed 9;
     catches_learner_added_under_an_unconfirmed_name: NameIsProof breaks S31, seed 7;
-    catches_copy_starting_beside_a_force_deleted_pod: UnconfirmedMemberStarts breaks S31, seed 10;
-    catches_join_while_a_stale_name_has_its_address: JoinIgnoresNames breaks S11, seed 14;
+    catches_copy_starting_beside_a_force_deleted_pod: UnconfirmedMemberStarts breaks S31, seed 24;
+    catches_join_while_a_stale_name_has_its_address: JoinIgnoresNames breaks S11, seed 7;
     catches_force_deleted_pod_ignoring_challenges: DeletedPodNeverAnswers breaks S1, seed 0;
     catches_two_copies_running_under_one_name: NameIdentifiesOriginal breaks S11, seed 12;
-    catches_member_waiting_for_a_vanished_copy: CloneNeverExpires breaks S13, seed 8;
+    catches_member_waiting_for_a_vanished_copy: CloneNeverExpires breaks S13, seed 10;
     catches_restore_after_copies_retired_their_ids: RetiredIdSkipsChallenge breaks S1, seed 4;
     catches_copy_that_the_store_never_shows: CopyNeverRegisters breaks S11, seed 0;
     catches_backups_of_an_unchecked_copy: CopyWritesBackups breaks S31, seed 0;
