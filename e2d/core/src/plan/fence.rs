@@ -4,6 +4,7 @@
 //! may need it. Data with writes that the newer epoch lacks is kept for an operator if its cluster still had quorum, and
 //! otherwise until a node of the newer epoch is reachable.
 
+use crate::base::id::Epoch;
 use crate::decision::action::{Action, Refusal, StopReason};
 use crate::decision::reason::Reason;
 use crate::decision::safety;
@@ -34,6 +35,10 @@ pub fn consider(world: &World) -> Verdict {
     let is_superseded = lineage.epoch > membership.epoch;
     let claims_conflict = lineage.epoch == membership.epoch && lineage.claim.nonce != membership.claim;
     if !is_superseded && !claims_conflict {
+        if let Some(newer) = world.newer_epoch_in_backups() {
+            return on_newer_backups(world, membership.epoch, newer);
+        }
+
         // Without a backup store, bootstrap votes can diverge. If most voters ended up in another cluster, this one can
         // never reach quorum.
         if safety::has_majority_left(world, lineage) {
@@ -62,17 +67,36 @@ pub fn consider(world: &World) -> Verdict {
     keep_or_retire(world, lineage, &membership)
 }
 
+/// Stops a member that would otherwise rewrite the lost lineage object with its own, older epoch. The data stays,
+/// because only that object can show what the newer epoch has restored.
+fn on_newer_backups(world: &World, ours: Epoch, newer: Epoch) -> Verdict {
+    if world.runs().is_some() {
+        return Verdict::Act(Action::Stop { why: StopReason::Fenced { ours, known: newer } });
+    }
+    record_quorum(world, ours, newer).unwrap_or(Verdict::Wait(Reason::LineageVanished))
+}
+
+/// Records on disk that the fenced cluster still had quorum, so that its writes are also kept after a restart.
+fn record_quorum(world: &World, ours: Epoch, newer: Epoch) -> Option<Verdict> {
+    if !world.epoch_end.had_quorum || world.state.because.is_some() {
+        return None;
+    }
+
+    let because = Some(format!("fenced by epoch {newer} while epoch {ours} had quorum"));
+    Some(Verdict::Act(Action::Remember(Box::new(State { because, ..world.state.clone() }))))
+}
+
 /// Keeps the data of a superseded epoch while it may be needed, and then retires the node ID. etcd is already stopped.
 fn keep_or_retire(world: &World, lineage: &Lineage, membership: &Membership) -> Verdict {
     let ours = membership.epoch;
     let newer = lineage.epoch;
     let unsaved = unsaved_writes(world, lineage, membership);
 
-    // Record on disk that the fenced cluster still had quorum, so that its writes are also kept after a restart.
     let is_kept_for_operator = world.state.because.is_some();
-    if unsaved.is_some() && world.epoch_end.had_quorum && !is_kept_for_operator {
-        let because = Some(format!("fenced by epoch {newer} while epoch {ours} had quorum"));
-        return Verdict::Act(Action::Remember(Box::new(State { because, ..world.state.clone() })));
+    if unsaved.is_some()
+        && let Some(verdict) = record_quorum(world, ours, newer)
+    {
+        return verdict;
     }
 
     if lineage.state == LineageState::Forming {

@@ -169,10 +169,9 @@ impl World {
         else {
             return;
         };
-        if lineage.lineage == membership.lineage
-            && lineage.epoch > membership.epoch
-            && self.state.phase == Phase::Member
-        {
+        let knows_newer_epoch = lineage.lineage == membership.lineage && lineage.epoch > membership.epoch;
+        let is_superseded = knows_newer_epoch || self.newer_epoch_in_backups().is_some();
+        if is_superseded && self.state.phase == Phase::Member {
             self.epoch_end.had_quorum |= self.serves() || self.now.since(*since) <= self.policy.observation_ttl;
         }
     }
@@ -196,6 +195,7 @@ impl World {
 
         self.store = Some(Seen { value: view, at });
         self.trouble = None;
+        self.note_fencing();
     }
 
     /// Tracks which lineage the store shows and since when, and whether it has ever shown one that is not paused.

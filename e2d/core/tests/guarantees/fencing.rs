@@ -1,9 +1,12 @@
 //! S6, S16: a fenced member keeps writes that the newer epoch lacks.
 
-use crate::worlds::{NOW, add_peer, leader, lineage, live_lineage, member_state, node_with_data, see_store};
+use crate::worlds::{
+    NOW, add_peer, leader, lineage, live_lineage, member_state, node, node_with_data, see_store, snapshot,
+};
 use e2d_core::base::code::Code;
 use e2d_core::base::id::Revision;
 use e2d_core::decision::action::{Action, StopReason};
+use e2d_core::decision::reason::Reason;
 use e2d_core::observe::{EpochEnd, ExitCause, Process, World};
 use e2d_core::operator::abandoned;
 use e2d_core::plan::{self, Verdict};
@@ -77,4 +80,22 @@ fn a_member_that_was_down_keeps_newer_writes_until_it_reaches_the_newer_epoch() 
     assert_eq!(fence(&mut world, 41), Some(Code::FencedWithWrites));
     add_peer_of_newer_epoch(&mut world);
     assert_eq!(fence(&mut world, 41), None);
+}
+
+#[test]
+fn a_newer_epochs_snapshot_fences_a_member_if_the_lineage_object_is_lost() {
+    let mut world = leader(&old());
+    see_store(&mut world, None, vec![snapshot(&old(), 40, node(1), true)]);
+    assert!(matches!(plan::plan(&world).members, Some(Action::WriteLineage { .. })));
+
+    let mut view = world.store.clone().unwrap().value;
+    view.archives.push(snapshot(&newer(), 90, node(9), true));
+    world.observe_store(Ok(view));
+    assert!(matches!(plan::plan(&world).node, Some(Action::Stop { why: StopReason::Fenced { .. } })));
+    assert_eq!(plan::plan(&world).members, None);
+
+    world.on_etcd_exited(Process::Exited { cause: ExitCause::Stopped, at: NOW });
+    let Verdict::Act(Action::Remember(state)) = plan::fence::consider(&world) else { panic!("quorum is not recorded") };
+    world.on_state_saved(*state);
+    assert_eq!(plan::fence::consider(&world), Verdict::Wait(Reason::LineageVanished));
 }

@@ -55,6 +55,12 @@ fn remedies(world: &World, reason: &Reason) -> Vec<String> {
         Reason::NoQuorum | Reason::AnswersMissing { .. } | Reason::NotProvedGone(_) => quorum_advice(world, &[]),
 
         Reason::BackupsWithoutLineage | Reason::NothingToFollow(_) => orphaned_backups_advice(world),
+        Reason::LineageVanished if let Some((newer, own)) = world.newer_epoch_in_backups().zip(world.state.place) => {
+            vec![
+                format!("start a node that has a disk of epoch {newer}; it rewrites the lineage object"),
+                format!("if there is none, start all nodes on empty data directories with `--lineage {}`", own.lineage),
+            ]
+        }
         Reason::LineageVanished => {
             let mut lines = one("start a node that still has its disk; it rewrites the lineage object automatically, \
                 or on `e2d recover` or `e2d resume`");

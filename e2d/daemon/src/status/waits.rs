@@ -69,6 +69,14 @@ pub(crate) fn explain(world: &World, reason: &Reason) -> (String, String) {
         return (code.to_string(), message);
     }
 
+    if *reason == Reason::LineageVanished
+        && let Some(newer) = world.newer_epoch_in_backups()
+    {
+        let message =
+            format!("the lineage object is missing, and the backups of epoch {newer} are newer than this disk");
+        return (reason.code().to_string(), message);
+    }
+
     match Blocked::behind(world, reason) {
         Some(blocked) => (Code::BootstrapBlocked.to_string(), blocked.message()),
         None => (reason.code().to_string(), reason.to_string()),

@@ -108,7 +108,8 @@ pub fn on_etcd_stop(sim: &mut Sim, h: usize, why: &StopReason) {
         .iter()
         .filter_map(|host| host.volume.state.place)
         .any(|other| other.lineage == membership.lineage && other.epoch > membership.epoch);
-    let claimed = has_committed || sim.stores.iter().filter_map(|store| store.lineage()).any(newer);
+    let has_gone_live = sim.ledger.live.keys().any(|epoch| *epoch > membership.epoch);
+    let claimed = has_committed || has_gone_live || sim.stores.iter().filter_map(|store| store.lineage()).any(newer);
     let bootstraps_by_vote = !sim.setup.has_store;
     if !claimed && !bootstraps_by_vote {
         let live = sim.store(h).lineage().map(|lineage| lineage.state == LineageState::Live);

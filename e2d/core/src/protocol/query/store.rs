@@ -1,6 +1,6 @@
 //! Whether the backup store is readable, is shared with the peers and has its lineage object.
 
-use crate::base::id::{LineageId, NodeId};
+use crate::base::id::{Epoch, LineageId, NodeId};
 use crate::base::time::Moment;
 use crate::decision::reason::Reason;
 use crate::observe::{OtherBackups, StoreView, World};
@@ -64,6 +64,19 @@ pub(crate) fn disagreement(world: &World) -> Option<(NodeId, LineageId, Duration
 pub(crate) fn is_lineage_deleted(world: &World) -> bool {
     let has_backups = |view: &StoreView| !view.archives.is_empty() || view.others != OtherBackups::Nothing;
     world.store_view().is_some_and(|view| view.lineage.is_none() && has_backups(view))
+}
+
+impl World {
+    /// Returns a later epoch than this member's that has snapshots, if the store has lost the lineage object.
+    #[must_use]
+    pub fn newer_epoch_in_backups(&self) -> Option<Epoch> {
+        let membership = self.state.place.filter(|_| self.state.phase == Phase::Member)?;
+        // The evidence does not expire when a poll fails.
+        let view = self.store.as_ref().map(|seen| &seen.value).filter(|view| view.lineage.is_none())?;
+
+        let ours = view.archives.iter().filter(|snapshot| snapshot.lineage == membership.lineage);
+        ours.map(|snapshot| snapshot.epoch).max().filter(|newest| *newest > membership.epoch)
+    }
 }
 
 /// A lineage given by `--lineage` whose lineage object is missing from the backup store, and since when.
