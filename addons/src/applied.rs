@@ -3,7 +3,9 @@
 use crate::error::Result;
 use crate::object::{ADDON_LABEL, text};
 use crate::observe::Live;
-use crate::{Action, Api, Chart, Conflicts, Helm, Id, Object, Observed, Plan, Rendered, Scope};
+use crate::{
+    Action, Api, Chart, Code, Conflicts, Error, Helm, Id, Object, Observed, Plan, Rendered, Scope, chart, release,
+};
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -56,12 +58,44 @@ impl Applied {
         Self { prunes: false, charts: Vec::new(), ..self.clone() }
     }
 
+    /// Removes the objects and charts that another tool has taken over, so that the rest can be applied, and returns
+    /// an error for each. If there are any, nothing is pruned, because they would be too.
+    pub async fn remove_conflicts(&mut self, api: &Api) -> Result<Vec<Error>> {
+        let desired = self.desired();
+        let mut conflicts = Vec::new();
+
+        // `observe` reports any other error.
+        for object in &desired.objects {
+            if let Err(error) = api.dry_run(object, Conflicts::Fail).await
+                && error.code == Code::AddonConflict
+            {
+                self.remove(&object.id);
+                conflicts.push(error);
+            }
+        }
+
+        let releases = release::list(api).await?;
+        for id in desired.charts.iter().map(Chart::id) {
+            if releases.get(&id).is_some_and(|release| !release.is_ours()) {
+                self.remove(&id);
+                conflicts.push(release::foreign_error().at(chart::ADDON, &id));
+            }
+        }
+
+        self.prunes &= conflicts.is_empty();
+        Ok(conflicts)
+    }
+
+    fn remove(&mut self, id: &Id) {
+        self.objects.retain(|body| Id::of(body) != *id);
+        self.charts.retain(|chart| chart.0.id() != *id);
+    }
+
     /// Removes what a later plan has pruned.
     pub fn remove_pruned(&mut self, plan: &Plan) {
         for change in &plan.changes {
             if matches!(change.action, Action::Delete(_) | Action::Reset(_) | Action::Uninstall) {
-                self.objects.retain(|body| Id::of(body) != change.object);
-                self.charts.retain(|chart| chart.0.id() != change.object);
+                self.remove(&change.object);
             }
         }
     }

@@ -195,7 +195,7 @@ fn plan_chart(observed: &Observed, chart: &Chart) -> Result<Vec<Action>> {
     let install = |revision| Action::Install { chart: chart.clone(), revision };
     let Some(release) = observed.releases.get(&chart.id()) else { return Ok(vec![install(1)]) };
     if !release.is_ours() && observed.conflicts == Conflicts::Fail {
-        return Err(Error::new(Code::AddonConflict, "the release was installed by another tool"));
+        return Err(crate::release::foreign_error());
     }
     let (status, revision) = (release.status(), release.revision());
     if !status.starts_with("pending-") {

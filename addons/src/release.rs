@@ -4,7 +4,7 @@
 
 use crate::error::Result;
 use crate::object::text;
-use crate::{Api, Chart, Id, Object, chart};
+use crate::{Api, Chart, Code, Error, Id, Object, chart};
 use jiff::Timestamp;
 use std::collections::BTreeMap;
 
@@ -20,6 +20,10 @@ const DEADLINE: &str = "control-plane.e2d/deadline";
 pub(crate) struct Release {
     /// Metadata of its storage Secret.
     pub(crate) record: Object,
+}
+
+pub(crate) fn foreign_error() -> Error {
+    Error::new(Code::AddonConflict, "the release was installed by another tool")
 }
 
 impl Release {

@@ -8,7 +8,7 @@ use crate::deploy::kubeconfig::SERVER_NAME;
 use crate::deploy::operation;
 use crate::support::progress;
 use addons::{Api, Applied, Change, Connection, Helm, Observed, Plan};
-use anyhow::{Context as _, Result, anyhow};
+use anyhow::{Context as _, Result, anyhow, ensure};
 use rustix::fs::{MemfdFlags, memfd_create};
 use std::fs::File;
 use std::io::Write as _;
@@ -42,17 +42,28 @@ pub(crate) async fn read(target: &Target) -> Result<Option<Applied>> {
     serde_json::from_slice(&content).map_err(|_| anyhow!("cannot parse s3://{bucket}/{key}"))
 }
 
-/// Applies recorded add-ons, and prints each change.
+/// Applies recorded add-ons, and prints each change. Conflicts fail it only after everything else is applied.
 pub(crate) async fn reapply(deployed: &Deployed, admin: &Admin, applied: &Applied) -> Result<()> {
     let kubeconfig = Box::pin(kubeconfig_in_memory(deployed, admin)).await?;
     let path = format!("/proc/{}/fd/{}", std::process::id(), kubeconfig.as_raw_fd());
     let api = Api::new(Connection { kubeconfig: Some(path.into()), context: None }).await?;
     let helm = Helm::new("helm".into(), &api, HELM_TIMEOUT);
 
+    let mut applied = applied.clone();
+    let conflicts = Box::pin(applied.remove_conflicts(&api)).await?;
+
     let observed = Box::pin(applied.observe(&api, &helm, &deployed.target.name)).await?;
     let plan = addons::plan(&observed)?;
     let report = |change: &Change| progress::line(&change.to_string());
-    Ok(Box::pin(addons::apply(&api, &helm, &plan, &report)).await?)
+    Box::pin(addons::apply(&api, &helm, &plan, &report)).await?;
+
+    let conflicts: Vec<String> = conflicts.iter().map(ToString::to_string).collect();
+    ensure!(
+        conflicts.is_empty(),
+        "nothing was pruned, and these stay as restored until `control-plane addons apply --force-conflicts`: {}",
+        conflicts.join("; ")
+    );
+    Ok(())
 }
 
 /// helm needs a kubeconfig file, and an admin key must not be left on a disk.

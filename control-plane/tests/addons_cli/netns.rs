@@ -26,6 +26,7 @@ fn addons_converge_on_a_real_api_server() {
         permissions::traefik_reads_only_the_listed_namespaces,
         lifecycle::a_switch_that_needs_a_manual_step_is_refused,
         lifecycle::a_conflict_needs_force,
+        lifecycle::a_reapply_goes_on_past_a_conflict,
         lifecycle::secrets_change_without_being_printed,
         lifecycle::pruning_keeps_user_data,
         lifecycle::readiness_follows_the_rollout,

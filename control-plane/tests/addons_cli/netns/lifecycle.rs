@@ -2,9 +2,11 @@
 
 use super::server::Server;
 use crate::project::{PASSWORD_BASE64, Project, find};
+use addons::{Api, Applied, Connection, Helm};
 use serde_json::{Value, json};
 use std::io::{BufRead, BufReader};
 use std::process::Stdio;
+use std::time::Duration;
 
 const APPLY: &str = "apply --no-wait";
 const INVENTORY: &str = "/api/v1/namespaces/kube-system/configmaps/control-plane-addons";
@@ -99,6 +101,33 @@ pub(super) fn a_conflict_needs_force(project: &Project, server: &Server) {
     assert_eq!(server.get(HEADLAMP)["spec"]["replicas"], 1);
     project.with("name", "other").with("facts", json!({})).check(APPLY, 78, &["AddonInventoryMismatch", "tools"]);
     assert!(server.has(LOGIN), "neither a failed apply nor --no-prune may prune");
+}
+
+pub(super) fn a_reapply_goes_on_past_a_conflict(project: &Project, server: &Server) {
+    let service = "/api/v1/namespaces/kube-system/services/headlamp";
+    let project = project.only("dashboard");
+    let record = json!({"at": "2026-01-02T03:04:05Z", "prunes": true, "objects": project.render(""), "charts": []});
+    let mut applied: Applied = serde_json::from_value(record).unwrap();
+
+    server.request("PATCH", &format!("{HEADLAMP}?fieldManager=on-call"), &json!({"spec": {"replicas": 3}}));
+    server.request("DELETE", service, &json!({}));
+
+    let conflicts = server.runtime.block_on(async {
+        let kubeconfig = project.path("kubeconfig").to_str().map(Into::into);
+        let api = Api::new(Connection { kubeconfig, context: None }).await.unwrap();
+        let helm = Helm::new("helm".into(), &api, Duration::ZERO);
+
+        let conflicts = applied.remove_conflicts(&api).await.unwrap();
+        let plan = addons::plan(&Box::pin(applied.observe(&api, &helm, "tools")).await.unwrap()).unwrap();
+        Box::pin(addons::apply(&api, &helm, &plan, &|_| ())).await.unwrap();
+        conflicts
+    });
+
+    assert_eq!(conflicts.len(), 1);
+    assert!(conflicts[0].to_string().contains("Deployment kube-system/headlamp"), "{}", conflicts[0]);
+    assert_eq!(server.get(HEADLAMP)["spec"]["replicas"], 3);
+    assert!(server.has(service));
+    project.run("apply --no-wait --force-conflicts --no-prune", 0);
 }
 
 pub(super) fn secrets_change_without_being_printed(project: &Project, server: &Server) {

@@ -19,7 +19,7 @@ users: [{name: admin, user: {token: test-token}}]
 pub(super) struct Server {
     project: Project,
     client: Client,
-    runtime: Runtime,
+    pub(super) runtime: Runtime,
     _processes: [Process; 3],
 }
 
