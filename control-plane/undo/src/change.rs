@@ -85,9 +85,11 @@ pub(crate) fn adopted<'a>(timeline: &'a Timeline<'_>) -> Vec<&'a Name> {
     timeline.adoptions.iter().filter(|(name, span)| is_by_request(name, **span)).map(|(name, _)| name).collect()
 }
 
-/// Returns whether Kubernetes or `control-plane` creates and deletes such objects all day.
+/// Returns whether controllers or `control-plane` create and delete such objects all day.
 pub(crate) fn is_transient(name: &Name) -> bool {
-    TRANSIENT_RESOURCES.contains(&name.resource.as_str()) || name.name.starts_with(TEMPORARY_PREFIX)
+    TRANSIENT_RESOURCES.contains(&name.resource.as_str())
+        || name.name.starts_with(TEMPORARY_PREFIX)
+        || is_target_binding(name)
 }
 
 /// Returns whether the object holds the state of `control-plane` itself.
@@ -104,6 +106,12 @@ pub(crate) fn is_pruned(name: &Name) -> bool {
 /// Judges a deletion by the object's name alone.
 pub(crate) fn is_usually_routine(name: &Name) -> bool {
     is_transient(name) || is_own(name) || is_pruned(name) || name.resource == "endpoints"
+}
+
+/// Returns whether the AWS Load Balancer Controller maintains the object for a Service. It sets no owner, and names its
+/// own bindings after their target groups.
+pub(crate) fn is_target_binding(name: &Name) -> bool {
+    name.resource == "targetgroupbindings.elbv2.k8s.aws" && name.name.starts_with("k8s-")
 }
 
 /// Returns whether the object describes a machine or a disk, and is mostly written by controllers.

@@ -41,6 +41,8 @@ fn an_edit_is_judged_by_its_manager_and_its_object() {
         ("configmaps/kube-system/node-controller", "unknown", Err(Cause::Routine)),
         ("configmaps/control-plane-verify-00/a", "unknown", Err(Cause::Routine)),
         ("secrets/shop/sh.helm.release.v1.web.v1", "helm", Err(Cause::Routine)),
+        ("elbv2.k8s.aws/targetgroupbindings/shop/k8s-shop-web-00", "controller", Err(Cause::Routine)),
+        ("elbv2.k8s.aws/targetgroupbindings/shop/web", "kubectl-edit", Ok(3)),
         ("persistentvolumes/disk", "kubectl-patch", Err(DOUBTFUL)),
     ] {
         let found = causes(key, |all| all.write(key, json!({})), |all| all.write(key, with_data(manager, 1)));

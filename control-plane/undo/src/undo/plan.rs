@@ -319,7 +319,7 @@ impl World {
                 let service = self.past.get(&Name { resource: "services".into(), ..name.clone() });
                 service.is_some_and(|service| matches!(service.details, Details::Service { has_selector: true, .. }))
             }
-            _ => false,
+            _ => crate::change::is_target_binding(name),
         }
     }
 

@@ -285,3 +285,16 @@ fn an_endpoint_slice_without_an_owner_is_restored_only_if_it_is_a_users() {
         assert_eq!(verdicts[&slice] == Verdict::Restore, is_restored, "{manager}: {:?}", verdicts[&slice]);
     }
 }
+
+#[test]
+fn a_restored_service_warns_of_a_new_address_only_if_it_had_a_load_balancer() {
+    for (finalizers, expected) in [(vec!["service.k8s.aws/resources".into()], true), (Vec::new(), false)] {
+        let (name, service) = object("services/specs/shop/web", &[]);
+        let mut world = shop("namespaces/shop");
+        world.past.insert(name, Object { finalizers, ..service });
+
+        let warnings = warnings(&world, &plan(&world));
+
+        assert_eq!(warnings.iter().any(|text| text.contains("its address will change")), expected, "{warnings:?}");
+    }
+}

@@ -7,6 +7,9 @@ use crate::name::CRDS;
 use crate::undo::operators::operator_finalizers;
 use std::collections::BTreeMap;
 
+/// Those of the cloud controller manager and of the AWS Load Balancer Controller.
+const LOAD_BALANCER_FINALIZERS: [&str; 2] =
+    ["service.kubernetes.io/load-balancer-cleanup", "service.k8s.aws/resources"];
 const ARGO: &str = "Argo CD";
 /// The labels and annotations with which deployment tools mark their objects.
 const MARKS: [(&str, &str); 4] = [
@@ -42,10 +45,16 @@ pub(in super::super) fn warnings(world: &World, plan: &Plan) -> Vec<String> {
         if let Some(text) = side_effect(world, name, verdict) {
             warn(text.into());
         }
+        if has_lost_load_balancer(world, name, verdict) {
+            warn(
+                "a deleted load balancer does not come back, so its address will change; update your DNS records"
+                    .into(),
+            );
+        }
         for finalizer in world.live.get(name).into_iter().flat_map(operator_finalizers) {
             match verdict {
-                // The service controller deletes the load balancer of a Service whose UID has changed.
-                _ if finalizer == "service.kubernetes.io/load-balancer-cleanup" => {}
+                // Its controller deletes or reuses the load balancer of a Service whose UID has changed.
+                _ if LOAD_BALANCER_FINALIZERS.contains(&finalizer) => {}
                 Verdict::Replace => warn(format!(
                     "the newer object's finalizer {finalizer:?} does not run, so clean up what it created"
                 )),
@@ -84,6 +93,13 @@ fn about_fields(world: &World, name: &Name) -> Vec<String> {
         texts.push(world.describe_unreverted(name, unreverted));
     }
     texts
+}
+
+fn has_lost_load_balancer(world: &World, name: &Name, verdict: &Verdict) -> bool {
+    let mut finalizers = world.past.get(name).into_iter().flat_map(|object| &object.finalizers);
+    let had_load_balancer = finalizers.any(|finalizer| LOAD_BALANCER_FINALIZERS.contains(&finalizer.as_str()));
+
+    had_load_balancer && (verdict.is_write() || *verdict == Verdict::Rescue)
 }
 
 fn side_effect(world: &World, name: &Name, verdict: &Verdict) -> Option<&'static str> {
