@@ -25,11 +25,18 @@ impl Tally {
     }
 
     pub(super) fn label(&self, message: &str) -> String {
+        let message = message.split(' ').map(abbreviate).collect::<Vec<_>>().join(" ");
         if self.total < 2 {
-            return message.to_owned();
+            return message;
         }
         format!("{} of {} machines done; {message}", self.total - self.remaining, self.total)
     }
+}
+
+/// Shortens a snapshot's ID, as `e2d snapshot list` does.
+fn abbreviate(word: &str) -> &str {
+    let is_snapshot_id = word.len() == 64 && word.bytes().all(|byte| byte.is_ascii_hexdigit());
+    if is_snapshot_id { &word[..12] } else { word }
 }
 
 fn left_to_resume(world: &World, record: &Record) -> usize {
@@ -43,4 +50,16 @@ fn left_to_resume(world: &World, record: &Record) -> usize {
 
     let ready = world.workers().filter(|worker| health::worker(world, worker).is_ok());
     controllers.count() + wanted.saturating_sub(ready.count())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_line_has_the_count_and_a_short_snapshot_id() {
+        let line = Tally { remaining: 3, total: 4 }.label(&format!("restore {} now", "ab".repeat(32)));
+
+        assert_eq!(line, "1 of 4 machines done; restore abababababab now");
+    }
 }
