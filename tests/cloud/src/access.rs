@@ -6,13 +6,14 @@ use crate::iam::Access;
 use crate::query::Query;
 use crate::resource::{Resource, items, scalar};
 use crate::state::Scope;
-use crate::{Element, lock};
+use crate::{Element, elb, lock};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// For each kind of EC2 resource: the prefix of its ID, its name in an ARN, and the call, filter and list that yield its VPC.
-const EC2_RESOURCES: [(&str, &str, Option<[&str; 3]>); 5] = [
+const EC2_RESOURCES: [(&str, &str, Option<[&str; 3]>); 6] = [
+    ("vpc-", "vpc", None),
     ("i-", "instance", None),
     ("vol-", "volume", None),
     (
@@ -117,6 +118,45 @@ pub(crate) fn for_ec2(api: &Api, Scope { account, region }: &Scope, query: &Quer
         all.push(access("CreateTags", arn(kind, "new"), context));
     }
     all
+}
+
+/// Like [`for_ec2`], for Elastic Load Balancing. Creating a resource with tags also needs `AddTags`.
+pub(crate) fn for_load_balancers(api: &Api, query: &Query) -> Vec<Access> {
+    let name = query.get("Action");
+    if query.service != "elasticloadbalancing" || name.starts_with("Describe") {
+        return Vec::new();
+    }
+    let access = |action: &str, resource, context| {
+        let action = format!("elasticloadbalancing:{action}");
+        Access { operation: action.clone(), action, resource, context }
+    };
+
+    let mut all = Vec::new();
+    if let Some(existing) = lock(&api.state).resource(elb::resources::subject(query)) {
+        all.push(access(name, existing.id.clone(), tag_context("aws:ResourceTag", &existing.properties)));
+    }
+
+    let path = match (name, query.get("Type")) {
+        ("CreateLoadBalancer", "network") => "loadbalancer/net/name/id",
+        ("CreateLoadBalancer", _) => "loadbalancer/app/name/id",
+        ("CreateTargetGroup", _) => "targetgroup/name/id",
+        ("CreateListener", _) => "listener/net/name/id/id",
+        _ => return all,
+    };
+    let created = crate::state::arn("elasticloadbalancing", path);
+    let mut context = tag_context("aws:RequestTag", &query.to_json());
+    if all.is_empty() {
+        all.push(access(name, created.clone(), context.clone()));
+    }
+
+    context.insert("elasticloadbalancing:CreateAction".into(), name.into());
+    all.push(access("AddTags", created, context));
+    all
+}
+
+fn tag_context(prefix: &str, properties: &Value) -> BTreeMap<String, String> {
+    let tags = items(&properties["Tags"]).iter();
+    tags.map(|tag| (format!("{prefix}/{}", scalar(&tag["Key"])), scalar(&tag["Value"]))).collect()
 }
 
 /// Returns the alias of the key that a KMS request uses.

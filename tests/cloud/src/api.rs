@@ -29,10 +29,14 @@ impl Api {
     }
 
     pub(crate) fn call(&self, scope: &Scope, query: &Query) -> Result<Element> {
+        if query.service == "elasticloadbalancing" {
+            return elb::call(self, query);
+        }
+
         let moto = &mut *lock(&self.moto);
         ec2::admit(&lock(&self.state), query)?;
         match query.get("Action") {
-            _ if query.service == "elasticloadbalancing" => elb::call(&mut lock(&self.state), query),
+            "DeleteSecurityGroup" => ec2::delete_security_group(moto, query),
             "DescribeVpcs" | "DescribeSubnets" => {
                 let default_vpc = lock(&self.state).conditions.default_vpc.clone();
                 match default_vpc {

@@ -6,7 +6,7 @@
 mod bucket;
 mod change_set;
 mod group;
-mod load_balancer;
+pub(crate) mod load_balancer;
 mod provider;
 mod stack;
 mod template;

@@ -1,5 +1,6 @@
 //! EC2 calls: moto evaluates the filters, and the emulator supplies state, address and visibility.
 
+use crate::moto::Moto;
 use crate::query::{ApiError, Query};
 use crate::state::{Scope, State};
 use crate::{Element, Instance, InstanceState};
@@ -186,4 +187,19 @@ pub(crate) fn change_power(state: &mut State, query: &Query) -> Result<()> {
         instance.skip_os_shutdown = query.get("SkipOsShutdown") == "true";
     }
     Ok(())
+}
+
+/// moto deletes a security group even if an interface uses it, or a rule names it.
+pub(crate) fn delete_security_group(moto: &mut Moto, query: &Query) -> Result<Element> {
+    let id = query.get("GroupId");
+    for (operation, filter, list) in [
+        ("ec2:DescribeNetworkInterfaces", "group-id", "networkInterfaceSet"),
+        ("ec2:DescribeSecurityGroups", "ip-permission.group-id", "securityGroupInfo"),
+    ] {
+        let users = moto.call(&Query::new(operation, &[("Filter.1.Name", filter), ("Filter.1.Value.1", id)]))?;
+        if users.list(list).iter().any(|user| user.text("groupId") != id) {
+            bail!(ApiError::new("ec2", 400, "DependencyViolation", &format!("resource {id} has a dependent object")));
+        }
+    }
+    moto.call(query)
 }

@@ -1,13 +1,16 @@
-//! Elastic Load Balancing: the targets of the stacks' target groups, and their health.
+//! Elastic Load Balancing: the targets of target groups, and their health.
 //!
 //! The targets of a group are the instances of the Auto Scaling groups that name it, or else its
 //! [IP targets](crate::ip_targets).
 
-use crate::query::{ApiError, Query};
+pub(crate) mod resources;
+
+use crate::api::Api;
+use crate::query::Query;
 use crate::resource::{LISTENER, Resource, items, scalar};
 use crate::state::State;
-use crate::{Element, Instance, InstanceState, Lifecycle};
-use anyhow::{Result, bail};
+use crate::{Element, Instance, InstanceState, Lifecycle, lock};
+use anyhow::{Context as _, Result};
 use std::time::Duration;
 
 const DEFAULT_DEREGISTRATION_DELAY: Duration = Duration::from_mins(5);
@@ -72,26 +75,34 @@ pub(crate) fn delay_of(target_group: &Resource) -> Duration {
     seconds.map_or(DEFAULT_DEREGISTRATION_DELAY, Duration::from_secs)
 }
 
-pub(crate) fn call(state: &mut State, query: &Query) -> Result<Element> {
-    let action = query.get("Action");
-    if action == "DescribeTargetHealth" {
-        return describe_target_health(state, query);
+pub(crate) fn call(api: &Api, query: &Query) -> Result<Element> {
+    match query.get("Action") {
+        "DescribeTargetHealth" => describe_target_health(&lock(&api.state), query),
+        "RegisterTargets" | "DeregisterTargets" => change_targets(&mut lock(&api.state), query),
+        _ => resources::call(api, query),
     }
+}
 
-    let address = query.get("Targets.member.1.Id");
-    match (action, state.ip_targets.get_mut(query.get("TargetGroupArn"))) {
-        ("RegisterTargets", Some(targets)) => targets.register(address.parse()?),
-        ("DeregisterTargets", Some(targets)) => targets.deregister(address.parse()?),
-        _ => bail!(ApiError::validation(&format!("the test cloud does not support {action}"))),
+fn change_targets(state: &mut State, query: &Query) -> Result<Element> {
+    let arn = resources::find(state, query.get("TargetGroupArn"))?.id.clone();
+
+    for target in items(&query.to_json()["Targets"]) {
+        let id = scalar(&target["Id"]);
+        let address = id.parse().or_else(|_| state.instance(&id).map(|instance| instance.address))?;
+
+        let targets = state.ip_targets.get_mut(&arn).context("Auto Scaling registers this group's targets")?;
+        if query.get("Action") == "RegisterTargets" {
+            targets.register(&id, address);
+        } else {
+            targets.deregister(&id);
+        }
     }
     Ok(query.response(&[]))
 }
 
 fn describe_target_health(state: &State, query: &Query) -> Result<Element> {
     let arn = query.get("TargetGroupArn");
-    let Some(target_group) = state.resource(arn) else {
-        bail!(ApiError::new(&query.service, 400, "TargetGroupNotFound", "One or more target groups not found"));
-    };
+    let target_group = resources::find(state, arn)?;
 
     let listed = match state.ip_targets.get(arn) {
         Some(targets) => targets.describe(target_group),

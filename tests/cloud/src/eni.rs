@@ -6,8 +6,9 @@
 use crate::moto::Moto;
 use crate::network::{Interface, mac};
 use crate::query::{ApiError, Query};
+use crate::resource::{items, scalar};
 use crate::state::State;
-use crate::{Element, Instance, lock};
+use crate::{Cloud, Element, Instance, lock};
 use anyhow::{Result, bail, ensure};
 use serde_json::{Value, json};
 use std::net::{IpAddr, Ipv4Addr};
@@ -55,6 +56,9 @@ impl Eni {
             Element::new("item", &[("privateIpAddress", &address.to_string()), ("primary", &is_primary)])
         };
         item.entry("privateIpAddressesSet").children = self.addresses().map(address).collect();
+
+        let groups = items(&self.groups).iter().map(|id| Element::new("item", &[("groupId", &scalar(id))]));
+        item.entry("groupSet").children = groups.collect();
         item
     }
 }
@@ -75,7 +79,12 @@ impl State {
     pub(crate) fn caller(&self, address: IpAddr) -> Option<Instance> {
         let eni = self.enis.values().find(|eni| eni.addresses().any(|own| own == address));
         let owner = eni.and_then(|eni| eni.instance.as_ref());
-        self.instances.iter().rfind(|instance| instance.address == address || owner == Some(&instance.id)).cloned()
+        let is_routed_to = |instance: &Instance| {
+            eni.is_none() && address.to_string().starts_with(Cloud::pod_cidr(instance.address).trim_end_matches("0/24"))
+        };
+
+        let mut instances = self.instances.iter();
+        instances.rfind(|one| one.address == address || owner == Some(&one.id) || is_routed_to(one)).cloned()
     }
 }
 

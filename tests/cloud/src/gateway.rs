@@ -117,7 +117,8 @@ impl Gateway {
         };
         let resources = caller.map(|_| tokio::task::block_in_place(|| access::for_ec2(&self.api, &scope, &query)));
         let split = |Access { action, resource, context, .. }| Call { action, resource, context, ..call.clone() };
-        let calls: Vec<_> = resources.into_iter().flatten().map(split).collect();
+        let balancers = caller.map(|_| access::for_load_balancers(&self.api, &query));
+        let calls: Vec<_> = resources.into_iter().chain(balancers).flatten().map(split).collect();
         lock(&self.api.state).log.extend(if calls.is_empty() { vec![call.clone()] } else { calls });
         if let Some(caller) = caller {
             self.outage(service).await?;

@@ -1,4 +1,4 @@
-//! The targets of Network Load Balancers, which are registered by address.
+//! The targets of Network Load Balancers, which are registered by address or by instance ID.
 //!
 //! On AWS, a change takes minutes to reach the load balancer's nodes. Until then, a new target gets no health checks,
 //! and a deregistered one still gets new connections. Here, that time and the deregistration delay are ten times shorter.
@@ -17,6 +17,7 @@ const PROPAGATION: Duration = Duration::from_secs(18);
 pub(crate) struct IpTargets(BTreeMap<Ipv4Addr, Target>);
 
 struct Target {
+    id: String,
     registered: Instant,
     deregistered: Option<Instant>,
     health: TargetState,
@@ -25,17 +26,19 @@ struct Target {
 }
 
 impl IpTargets {
-    pub(crate) fn register(&mut self, address: Ipv4Addr) {
-        let is_registered = self.0.get(&address).is_some_and(|target| target.deregistered.is_none());
+    pub(crate) fn register(&mut self, id: &str, address: Ipv4Addr) {
+        let is_registered = self.0.get(&address).is_some_and(|target| target.id == id && target.deregistered.is_none());
         if !is_registered {
             let health = TargetState::Initial;
-            self.0
-                .insert(address, Target { registered: Instant::now(), deregistered: None, health, streak: (false, 0) });
+            self.0.insert(
+                address,
+                Target { id: id.into(), registered: Instant::now(), deregistered: None, health, streak: (false, 0) },
+            );
         }
     }
 
-    pub(crate) fn deregister(&mut self, address: Ipv4Addr) {
-        if let Some(target) = self.0.get_mut(&address) {
+    pub(crate) fn deregister(&mut self, id: &str) {
+        if let Some(target) = self.0.values_mut().find(|target| target.id == id) {
             target.deregistered.get_or_insert_with(Instant::now);
         }
     }
@@ -43,9 +46,9 @@ impl IpTargets {
     /// What `DescribeTargetHealth` reports.
     pub(crate) fn describe(&self, group: &Resource) -> Vec<(String, TargetState)> {
         let delay = elb::delay_of(group) / SPEEDUP;
-        let states = self.0.iter().filter_map(|(address, target)| match target.deregistered {
-            None => Some((address.to_string(), target.health)),
-            Some(since) if since.elapsed() < delay => Some((address.to_string(), TargetState::Draining)),
+        let states = self.0.values().filter_map(|target| match target.deregistered {
+            None => Some((target.id.clone(), target.health)),
+            Some(since) if since.elapsed() < delay => Some((target.id.clone(), TargetState::Draining)),
             Some(_) => None,
         });
         states.collect()

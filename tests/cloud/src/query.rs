@@ -1,7 +1,7 @@
 //! Requests and errors of the AWS query protocol, which EC2, Auto Scaling and CloudFormation use.
 
 use crate::Element;
-use crate::resource::scalar;
+use crate::resource::{items, scalar};
 use crate::xml::escape;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -43,6 +43,16 @@ impl Query {
         }
     }
 
+    /// Reverses [`Self::from_json`] for a service other than EC2. All scalars become strings.
+    pub(crate) fn to_json(&self) -> Value {
+        let mut root = json!({});
+        for (name, value) in &self.params {
+            let path = name.split('.').filter(|segment| *segment != "member");
+            *path.fold(&mut root, child) = json!(value);
+        }
+        root
+    }
+
     pub(crate) fn parse(service: &str, body: &[u8]) -> Self {
         Self { service: service.into(), params: form_urlencoded::parse(body).into_owned().collect() }
     }
@@ -80,6 +90,16 @@ impl Query {
         query.params.retain(|name, _| !matches!(name.as_str(), "MaxResults" | "MaxRecords" | "NextToken"));
         query
     }
+}
+
+/// Returns a field, or a list's item counted from 1, and creates it if it is missing.
+fn child<'a>(parent: &'a mut Value, segment: &str) -> &'a mut Value {
+    let Ok(number) = segment.parse::<usize>() else { return &mut parent[segment] };
+
+    let mut list = items(parent).to_vec();
+    list.resize(list.len().max(number), Value::Null);
+    *parent = list.into();
+    &mut parent[number - 1]
 }
 
 /// An error response, as opposed to a failure of the emulator.

@@ -127,7 +127,7 @@ pub(crate) struct State {
     /// Reads since the last write, by subject, while `stale_reads` is set.
     pub(crate) reads: BTreeMap<String, u32>,
     pub(crate) log: Vec<Call>,
-    /// Resources that CloudFormation has created and not deleted.
+    /// Resources that CloudFormation or the load balancer API has created and not deleted.
     pub(crate) resources: Vec<Resource>,
     /// Properties of the stacks' Auto Scaling groups by name. Unlike `resources`, they change before moto's group does.
     pub(crate) groups: BTreeMap<String, Value>,
@@ -137,6 +137,8 @@ pub(crate) struct State {
     pub(crate) enis: BTreeMap<String, Eni>,
     /// By the ARN of their target group.
     pub(crate) ip_targets: BTreeMap<String, IpTargets>,
+    /// The security group rules that clients have added, in CloudFormation's format. The firewall copies them from moto.
+    pub(crate) added_rules: Vec<Resource>,
     serial: u64,
     pub(crate) is_vpc_enforced: bool,
     /// ARNs of the STS sessions.

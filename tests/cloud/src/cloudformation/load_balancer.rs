@@ -21,7 +21,7 @@ fn full_name(api: &Api, resource: &Resource) -> Result<String> {
     Ok(format!("{name}/{:016x}", lock(&api.state).next_serial()))
 }
 
-pub(super) fn apply(api: &Api, balancer: &mut Resource) -> Result<()> {
+pub(crate) fn apply(api: &Api, balancer: &mut Resource) -> Result<()> {
     let subnets = network::subnets(&mut lock(&api.moto), &balancer.properties["Subnets"])?;
     let zones: BTreeSet<_> = subnets.iter().map(|subnet| subnet.text("availabilityZone")).collect();
     let is_network = balancer.text("Type") == "network";
@@ -57,24 +57,24 @@ pub(super) fn apply(api: &Api, balancer: &mut Resource) -> Result<()> {
     Ok(())
 }
 
-pub(super) fn delete(api: &Api, balancer: &Resource) -> Result<()> {
+pub(crate) fn delete(api: &Api, balancer: &Resource) -> Result<()> {
     balancer.interfaces.iter().try_for_each(|one| network::delete_interface(&mut lock(&api.moto), &one.id))
 }
 
-pub(super) fn apply_target_group(api: &Api, group: &mut Resource) -> Result<()> {
+pub(crate) fn apply_target_group(api: &Api, group: &mut Resource) -> Result<()> {
     if group.id.is_empty() {
         group.id = arn("elasticloadbalancing", &format!("targetgroup/{}", full_name(api, group)?));
         group.attributes.insert("TargetGroupArn", group.id.clone());
 
         for target in items(&group.properties["Targets"]) {
-            let address = scalar(&target["Id"]).parse()?;
-            lock(&api.state).ip_targets.entry(group.id.clone()).or_default().register(address);
+            let id = scalar(&target["Id"]);
+            lock(&api.state).ip_targets.entry(group.id.clone()).or_default().register(&id, id.parse()?);
         }
     }
     Ok(())
 }
 
-pub(super) fn apply_listener(api: &Api, listener: &mut Resource) -> Result<()> {
+pub(crate) fn apply_listener(api: &Api, listener: &mut Resource) -> Result<()> {
     let (is_https, certificates) = (listener.text("Protocol") == "HTTPS", items(&listener.properties["Certificates"]));
     ensure!(certificates.len() == usize::from(is_https), "An HTTPS listener needs one certificate, and others none");
     let target_group =

@@ -9,7 +9,7 @@ use crate::eni::Eni;
 use crate::host::{AWS_ADDRESS, MIRROR_ADDRESS};
 use crate::network::Interface;
 use crate::query::Query;
-use crate::resource::{LOAD_BALANCER, items, scalar};
+use crate::resource::{LOAD_BALANCER, Resource, items, scalar};
 use crate::state::State;
 use crate::{Cloud, Element, Instance, InstanceState, lock};
 use anyhow::{Result, ensure};
@@ -43,7 +43,9 @@ pub(super) fn run(Fabric { gateway, network, directory }: &Fabric) -> Result<()>
     };
     while !lock(&api.state).closed {
         let tables = api.send(&Query::new("ec2:DescribeRouteTables", &[]))?;
-        let state = lock(&api.state);
+        let groups = api.send(&Query::new("ec2:DescribeSecurityGroups", &[]))?;
+        let mut state = lock(&api.state);
+        state.added_rules = groups.list("securityGroupInfo").iter().flat_map(added_rules).collect();
         let members = members(&state);
         let rules = |one: &Instance| Some((one.host.upgrade()?, machine_chains(&state, &members, one)));
         let machines: Vec<_> = live(&state).filter_map(|(instance, _)| rules(instance)).collect();
@@ -54,6 +56,24 @@ pub(super) fn run(Fabric { gateway, network, directory }: &Fabric) -> Result<()>
         std::thread::sleep(POLL_INTERVAL);
     }
     Ok(())
+}
+
+/// Converts a group's rules in moto, which does not have those of the stacks. Only rules with a CIDR are supported.
+fn added_rules(group: &Element) -> Vec<Resource> {
+    let mut rules = Vec::new();
+    for permission in group.list("ipPermissions") {
+        for range in permission.list("ipRanges") {
+            let properties = json!({
+                "GroupId": group.text("groupId"),
+                "IpProtocol": permission.text("ipProtocol"),
+                "FromPort": permission.text("fromPort"),
+                "ToPort": permission.text("toPort"),
+                "CidrIp": range.text("cidrIp"),
+            });
+            rules.push(Resource { kind: "AWS::EC2::SecurityGroupIngress".into(), properties, ..Resource::default() });
+        }
+    }
+    rules
 }
 
 /// The stacks' instances that are not terminated, with their primary interfaces.
@@ -84,7 +104,7 @@ fn members(state: &State) -> Vec<Member> {
 /// Returns the rules that accept what `groups` admit to `destination`, and drop the rest.
 fn admit(state: &State, members: &[Member], destination: &str, groups: &Value) -> Vec<String> {
     let mut rules = Vec::new();
-    for resource in &state.resources {
+    for resource in state.resources.iter().chain(&state.added_rules) {
         let is_in = |id: &str| items(groups).iter().any(|group| group == id);
         let ingress = match resource.kind.as_str() {
             "AWS::EC2::SecurityGroup" if is_in(&resource.id) => items(&resource.properties["SecurityGroupIngress"]),

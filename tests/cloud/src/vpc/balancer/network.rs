@@ -1,5 +1,5 @@
-//! The TCP listeners and HTTPS health checks of Network Load Balancers. They always balance across zones, and do not
-//! preserve the client's address.
+//! The TCP listeners and health checks of Network Load Balancers. They have one listener each, always balance across
+//! zones, and do not preserve the client's address.
 
 use super::{POLL_INTERVAL, connect, number};
 use crate::api::Api;
@@ -15,7 +15,7 @@ use tokio::io::copy_bidirectional;
 use tokio::net::TcpListener;
 use tokio::process::Command;
 use tokio::task::JoinHandle;
-use tokio::time::sleep;
+use tokio::time::{Instant, sleep, sleep_until};
 
 /// A listener, with the addresses of its load balancer and its target group.
 struct Route {
@@ -85,39 +85,50 @@ async fn forward(api: &Api, socket: TcpListener, group: &Resource) -> Result<()>
     }
 }
 
+/// Checks all target groups together, at the longest of their intervals.
 pub(super) async fn check_health(api: &Api, hub: &Namespace) -> Result<()> {
     loop {
+        let mut next_round = Instant::now() + POLL_INTERVAL;
+        let mut probes = Vec::new();
         for route in routes(api) {
-            let interval = sleep(Duration::from_secs(number(&route.group, "HealthCheckIntervalSeconds")?.into()));
+            next_round = next_round.max(Instant::now() + seconds(&route.group, "HealthCheckIntervalSeconds")?);
 
             let targets = lock(&api.state).ip_targets[&route.group.id].propagated();
-            let mut probes = Vec::new();
             for target in targets {
-                probes.push((target, probe(hub, &route, target)?.spawn()?));
+                probes.push((route.group.clone(), target, probe(hub, &route, target)?));
             }
-
-            for (target, mut probe) in probes {
-                let passed = probe.wait().await?.success();
-                let property = if passed { "HealthyThresholdCount" } else { "UnhealthyThresholdCount" };
-                let threshold = number(&route.group, property)?;
-                if let Some(targets) = lock(&api.state).ip_targets.get_mut(&route.group.id) {
-                    targets.record_check(target, passed, threshold);
-                }
-            }
-            interval.await;
         }
-        sleep(POLL_INTERVAL).await;
+
+        for (group, target, probe) in probes {
+            let passed = probe.await?;
+            let threshold = number(&group, if passed { "HealthyThresholdCount" } else { "UnhealthyThresholdCount" })?;
+            if let Some(targets) = lock(&api.state).ip_targets.get_mut(&group.id) {
+                targets.record_check(target, passed, threshold);
+            }
+        }
+        sleep_until(next_round).await;
     }
 }
 
-/// As on AWS, the check does not verify the certificate, and cannot use TLS 1.3.
-fn probe(hub: &Namespace, Route { nodes, group, .. }: &Route, target: Ipv4Addr) -> Result<Command> {
-    let protocol = group.text("HealthCheckProtocol");
-    let url = format!("{protocol}://{target}:{}{}", number(group, "Port")?, group.text("HealthCheckPath"));
-    let timeout = number(group, "HealthCheckTimeoutSeconds")?.to_string();
+fn seconds(group: &Resource, property: &str) -> Result<Duration> {
+    Ok(Duration::from_secs(number(group, property)?.into()))
+}
 
+/// Starts a health check. As on AWS, it does not verify the certificate, and cannot use TLS 1.3.
+fn probe(hub: &Namespace, Route { nodes, group, .. }: &Route, target: Ipv4Addr) -> Result<JoinHandle<bool>> {
+    let protocol = group.text("HealthCheckProtocol");
+    let port = number(group, "HealthCheckPort").or_else(|_| number(group, "Port"))?;
+    let node = nodes[0];
+    if protocol == "TCP" {
+        return Ok(tokio::spawn(async move { connect(node.into(), target, port).await.is_ok() }));
+    }
+
+    let url = format!("{protocol}://{target}:{port}{}", group.text("HealthCheckPath"));
+    let timeout = number(group, "HealthCheckTimeoutSeconds")?.to_string();
     let mut curl = Command::from(hub.command("curl"));
     curl.args(["--silent", "--fail", "--insecure", "--tls-max", "1.2", "--noproxy", "*", "--output", "/dev/null"]);
-    curl.args(["--interface", &nodes[0].to_string(), "--max-time", &timeout, &url]).kill_on_drop(true);
-    Ok(curl)
+    curl.args(["--interface", &node.to_string(), "--max-time", &timeout, &url]).kill_on_drop(true);
+
+    let mut child = curl.spawn()?;
+    Ok(tokio::spawn(async move { child.wait().await.is_ok_and(|status| status.success()) }))
 }
