@@ -37,6 +37,7 @@ const SOURCES: &[(&str, &str, &str)] = &[
     addon!("ebs-csi"),
     addon!("ebs-retain"),
     addon!("traefik"),
+    addon!("aws-load-balancer-controller"),
     addon!("metrics-server"),
     addon!("kube-state-metrics"),
     addon!("dashboard"),

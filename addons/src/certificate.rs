@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
 /// The add-ons that need a certificate. Each has a Service `NAME` and a Secret `NAME-tls` in `kube-system`.
-pub(crate) const ADDONS: [&str; 2] = ["metrics-server", "pod-identity-webhook"];
+pub(crate) const ADDONS: [&str; 3] = ["aws-load-balancer-controller", "metrics-server", "pod-identity-webhook"];
 const LIFETIME_YEARS: i32 = 10;
 const RENEW_BEFORE_SECONDS: i64 = 365 * 24 * 3600;
 

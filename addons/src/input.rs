@@ -41,6 +41,24 @@ pub struct Features {
     pub ingress_hostname: Option<String>,
     /// Host port of Traefik's metrics, if not 9100.
     pub ingress_metrics_port: Option<u16>,
+    /// Required by the add-on `aws-load-balancer-controller`.
+    pub load_balancer_services: Option<LoadBalancerFacts>,
+}
+
+/// Where the load balancers of Services are created.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+#[non_exhaustive]
+pub struct LoadBalancerFacts {
+    /// Name of the cluster's stack. It marks the load balancers, because a cluster's name is not unique in an account.
+    pub stack_name: String,
+    pub vpc_id: String,
+    /// Default subnets of internal load balancers. If empty, the controller looks for subnets with its role tag.
+    #[serde(default)]
+    pub internal_subnets: Vec<String>,
+    /// The same for internet-facing ones.
+    #[serde(default)]
+    pub public_subnets: Vec<String>,
 }
 
 /// The configuration of one cluster.

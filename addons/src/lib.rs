@@ -48,7 +48,7 @@ pub use code::Code;
 pub use diff::FieldChange;
 pub use error::Error;
 pub use helm::Helm;
-pub use input::{Facts, Features, Input, KUBERNETES_VERSION, Peer, Secret, Spec};
+pub use input::{Facts, Features, Input, KUBERNETES_VERSION, LoadBalancerFacts, Peer, Secret, Spec};
 pub use object::{ADDON_LABEL, Id, Object};
 pub use observe::{Conflicts, Observed, observe};
 pub use plan::{Action, Change, Plan, Retention, Scope, plan};

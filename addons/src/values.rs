@@ -68,6 +68,8 @@ impl Values<'_> {
             ("autoscaler", "version") => versions::autoscaler(input)?.into(),
             ("aws", "partition") => aws::partition(input)?.into(),
             ("aws", "region") => aws::region(input)?.into(),
+            ("balancers", "tags") => aws::tag_pairs(input, features, "load-balancer")?.into(),
+            ("balancers", key) => aws::load_balancer_fact(features, key)?.into(),
             ("cni", "external_snat") => (!features.public_pod_subnets).to_string().into(),
             ("cni", "registry") => aws::cni_registry(input)?.into(),
             ("cni", "tags") => aws::eni_tags(input, features)?.into(),
@@ -84,7 +86,7 @@ impl Values<'_> {
             ("dns", "zones") => dns::zones(input)?.into(),
             ("ebs", "is_default_class") => (!self.is_enabled("ebs-retain")).to_string().into(),
             ("ebs", "snapshots") => settings.ebs_snapshots.into(),
-            ("ebs", "tags") => aws::volume_tags(input, features)?.into(),
+            ("ebs", "tags") => aws::tag_pairs(input, features, "volume")?.into(),
             ("iam", "bindings") => iam::bindings(input),
             ("iam", "map_roles") => iam::map_roles(input)?.into(),
             ("iam", "system_roles") => {

@@ -180,6 +180,7 @@ pub enum Code {
     AddonsStarting,
     ApiTargetDraining,
     ApiTargetUnhealthy,
+    ServiceTargetPending,
 }
 
 impl Code {

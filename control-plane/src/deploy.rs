@@ -19,6 +19,7 @@ pub(crate) mod package;
 pub(crate) mod poll;
 pub(crate) mod releases;
 pub(crate) mod replica;
+pub(crate) mod service_balancers;
 pub(crate) mod signing_key;
 pub(crate) mod status;
 pub(crate) mod up;

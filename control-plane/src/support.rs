@@ -9,4 +9,5 @@ pub(crate) mod pool_key;
 pub(crate) mod process;
 pub(crate) mod progress;
 pub(crate) mod runtime;
+pub(crate) mod target_bindings;
 pub(crate) mod web_identity;

@@ -11,6 +11,7 @@ use std::process::{Command, ExitCode};
 /// The Go module of each pin, by its name in `pins.txt` or an `addon.yaml`.
 const MODULES: &[(&str, &str)] = &[
     ("aws-iam-authenticator", "sigs.k8s.io/aws-iam-authenticator"),
+    ("aws-load-balancer-controller", "sigs.k8s.io/aws-load-balancer-controller/v3"),
     ("aws-vpc-cni", "github.com/aws/amazon-vpc-cni-k8s"),
     ("cni-plugins", "github.com/containernetworking/plugins"),
     ("containerd", "github.com/containerd/containerd/v2"),

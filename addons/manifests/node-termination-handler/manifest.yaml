@@ -88,6 +88,7 @@ spec:
         - {name: CHECK_TAG_BEFORE_DRAINING, value: "true"}
         - {name: MANAGED_TAG, value: "${tag_prefix}k8s-nodegroup"}
         - {name: USE_PROVIDER_ID, value: "true"}
+        - {name: EXCLUDE_FROM_LOAD_BALANCERS, value: "true", $if: "${enabled.aws-load-balancer-controller}"}
         - {name: EMIT_KUBERNETES_EVENTS, value: "true"}
         - {name: JSON_LOGGING, value: "true"}
         - {name: ENABLE_PROMETHEUS_SERVER, value: "true"}

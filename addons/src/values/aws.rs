@@ -131,13 +131,38 @@ pub(super) fn eni_tags(input: &Input, features: &Features) -> Result<String> {
     Ok(json!(tags(input, features, "eni")?).to_string())
 }
 
-/// The driver splits `--extra-tags` at commas and evaluates Go templates in it.
-pub(super) fn volume_tags(input: &Input, features: &Features) -> Result<String> {
+/// Formats tags for a flag that is split at commas. The EBS driver also evaluates Go templates in it.
+pub(super) fn tag_pairs(input: &Input, features: &Features, role: &str) -> Result<String> {
     let mut pairs = Vec::new();
-    for (key, value) in tags(input, features, "volume")? {
+    for (key, value) in tags(input, features, role)? {
         let is_valid = !value.contains(',') && !value.contains("{{");
-        syntax::require(is_valid, &format!("tag {key}"), &value, "a valid volume tag (no comma or double brace)")?;
+        let expected = format!("a valid {role} tag (no comma or double brace)");
+        syntax::require(is_valid, &format!("tag {key}"), &value, &expected)?;
         pairs.push(format!("{key}={value}"));
     }
     Ok(pairs.join(","))
+}
+
+pub(super) fn load_balancer_fact(features: &Features, key: &str) -> Result<String> {
+    const FIELD: &str = "load_balancer_services";
+    let Some(facts) = &features.load_balancer_services else {
+        return Err(Error::invalid(format!(
+            "fact `{FIELD}` is not set; set `{FIELD}: true` in the cluster file and run `control-plane up`, or pass \
+             the fact with --facts FILE"
+        )));
+    };
+
+    syntax::require(syntax::is_word(&facts.stack_name, "-"), FIELD, &facts.stack_name, "a stack name")?;
+    syntax::require(is_id(&facts.vpc_id, "vpc-"), FIELD, &facts.vpc_id, "a VPC ID")?;
+    for subnet in facts.internal_subnets.iter().chain(&facts.public_subnets) {
+        syntax::require(is_id(subnet, "subnet-"), FIELD, subnet, "a subnet ID")?;
+    }
+
+    match key {
+        "owner" => Ok(facts.stack_name.clone()),
+        "vpc" => Ok(facts.vpc_id.clone()),
+        "internal_subnets" => Ok(facts.internal_subnets.join(",")),
+        "public_subnets" => Ok(facts.public_subnets.join(",")),
+        _ => Err(template::unknown_placeholder_error(key)),
+    }
 }

@@ -48,7 +48,11 @@ impl Aws {
         Ok(references.filter(|rule| groups.contains(&rule.referenced_group_id)).collect())
     }
 
-    async fn security_groups_with(&self, filter: &str, ids: &[String]) -> Result<Vec<SecurityGroup>, AwsError> {
+    pub(crate) async fn security_groups_with(
+        &self,
+        filter: &str,
+        ids: &[String],
+    ) -> Result<Vec<SecurityGroup>, AwsError> {
         let Some(filter) = any_of(filter, ids) else { return Ok(Vec::new()) };
         let pages = self.ec2().describe_security_groups().filters(filter).into_paginator().page_size(PAGE_SIZE);
         pages.items().send().try_collect().await.action("ec2:DescribeSecurityGroups")

@@ -25,6 +25,7 @@ mod parameters;
 mod quotas;
 mod recent_writes;
 mod routes;
+mod service_balancers;
 mod settings;
 mod stacks;
 mod volumes;
@@ -44,6 +45,7 @@ pub use network::{HostedZone, Subnet, SubnetRouting, Vpc};
 pub use parameters::Parameters;
 pub use quotas::{Quota, RunningInstance};
 pub use routes::Route;
+pub use service_balancers::{ServiceResource, ServiceResourceKind};
 pub use stacks::{Stack, StackEvent, StackResource};
 pub use volumes::EbsVolume;
 

@@ -97,11 +97,16 @@ fn addon_facts(mut fields: Map<String, Value>) -> Result<AddonFacts, String> {
     let load_balancer_hostname =
         json::convert(hostname).map_err(|problem| format!("load_balancer_hostname: {problem}"))?;
 
+    let balancers = fields.remove("load_balancer_services").unwrap_or_default();
+    let load_balancer_services =
+        json::convert(balancers).map_err(|problem| format!("load_balancer_services: {problem}"))?;
+
     Ok(AddonFacts {
         resources: json::convert(fields.into())?,
         public_pod_subnets,
         web_identity,
         load_balancer_hostname,
+        load_balancer_services,
     })
 }
 

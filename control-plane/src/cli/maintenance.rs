@@ -9,6 +9,7 @@ use crate::deploy::maintenance::{
     Clients, Controller, RollOptions, Scope, Task, Worker, World, roll_order, workers_to_replace,
 };
 use crate::deploy::operation::{Lock, Record};
+use crate::deploy::service_balancers;
 use crate::deploy::{addon_pods, replica, signing_key};
 use crate::support::progress;
 use anyhow::Result;
@@ -203,7 +204,8 @@ impl PauseArgs {
     pub(super) fn run(self) -> Result<(), Failure> {
         let task = Task::Pause { force: self.force };
         self.common.target.run(async |target| {
-            let (world, record) = observe(&Deployed::load(&target).await?).await?;
+            let deployed = Deployed::load(&target).await?;
+            let (world, record) = observe(&deployed).await?;
             let blocker = task.preflight(&world, &record)?;
 
             let mut table = Table::new(&["GROUP TO STOP", "SIZE"]);
@@ -211,6 +213,9 @@ impl PauseArgs {
                 table.row([group.name.clone(), group.size.to_string()]);
             }
             print(&table.text())?;
+            if let Some(note) = service_balancers::cost_note(&deployed).await {
+                output::note(&note);
+            }
             if self.dry_run {
                 return blocker.map_or(Ok(()), |problem| Err(problem.into()));
             }

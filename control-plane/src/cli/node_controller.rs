@@ -40,10 +40,11 @@ impl NodeControllerArgs {
         let Self { kubeconfig, node, controllers, service_cidr, reserved_domains: domains, instance_id, region } = self;
         let runtime = super::runtime()?;
         let aws = region.map(|region| runtime.block_on(Aws::connect(Some(&region))));
-        let ec2 =
-            aws.map(|aws| e2d_ec2::Client::with_services(|service| aws.service_config(service), aws.max_attempts()));
+        let ec2 = aws
+            .as_ref()
+            .map(|aws| e2d_ec2::Client::with_services(|service| aws.service_config(service), aws.max_attempts()));
         let ec2 = ec2.zip(instance_id);
         let reserved = Reserved { controllers, service_cidr, domains };
-        runtime.block_on(NodeController { kubeconfig, node, reserved, ec2 }.run()).map_err(super::failed)
+        runtime.block_on(NodeController { kubeconfig, node, reserved, ec2, aws }.run()).map_err(super::failed)
     }
 }

@@ -13,8 +13,8 @@ use std::time::Duration;
 /// Arguments of `verify`.
 #[derive(Debug, Args)]
 #[command(
-    after_help = "Runs Pods in a temporary namespace, with an Ingress and a 1 GiB disk. Removes them afterwards, along \
-    with what a killed run left. Exits with 1 if a check fails.\n\n\
+    after_help = "Runs Pods in a temporary namespace, with an Ingress, a 1 GiB disk and, if Services get them, a load \
+    balancer. Removes them afterwards, along with what a killed run left. Exits with 1 if a check fails.\n\n\
     Examples:\n  control-plane verify\n  control-plane verify --only dns,egress --output json"
 )]
 pub(super) struct VerifyArgs {
@@ -32,7 +32,7 @@ pub(super) struct VerifyArgs {
     /// URL that the egress check requests
     #[arg(long, value_name = "URL", default_value = "https://registry.k8s.io/v2/", value_parser = web_url)]
     egress_url: Uri,
-    /// How long to wait for the checks
+    /// How long to wait for the checks; a load balancer gets five times as long
     #[arg(long, value_name = "DURATION", default_value = "2m", value_parser = timeout)]
     timeout: Duration,
     #[arg(output_flag())]

@@ -1,7 +1,7 @@
 //! Maps a cluster file to the input of the `addons` crate.
 
 use super::{Cluster, ClusterFile, HelmChart, PeerDomain, Secret};
-use addons::{Chart, Facts, Input, Peer, Settings, Spec};
+use addons::{Chart, Facts, Input, LoadBalancerFacts, Peer, Settings, Spec};
 use serde::Serialize;
 
 const DEFAULT_NAMESPACES: [&str; 2] = ["frontend", "backend"];
@@ -15,6 +15,7 @@ pub(crate) struct AddonFacts {
     pub(crate) public_pod_subnets: bool,
     pub(crate) web_identity: bool,
     pub(crate) load_balancer_hostname: Option<String>,
+    pub(crate) load_balancer_services: Option<LoadBalancerFacts>,
 }
 
 impl ClusterFile {
@@ -29,6 +30,7 @@ impl ClusterFile {
         spec.features.ingress_namespaces.clone_from(&cluster.ingress_namespaces);
         spec.features.ingress_hostname = cluster.extensions().ingress_hostname.clone().or(facts.load_balancer_hostname);
         spec.features.ingress_metrics_port = cluster.extensions().ingress_metrics_port;
+        spec.features.load_balancer_services = facts.load_balancer_services;
         spec
     }
 
@@ -75,6 +77,7 @@ impl ClusterFile {
 fn settings(cluster: &Cluster) -> Settings {
     let mut settings = cluster.addons.clone();
     for (addon, enabled) in [
+        ("aws-load-balancer-controller", cluster.extensions().load_balancer_services),
         ("coredns", cluster.enable_coredns),
         ("dashboard", cluster.install_default_services),
         ("iam-authenticator", cluster.enable_iam_authenticator && settings.aws),

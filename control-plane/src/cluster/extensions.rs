@@ -22,6 +22,10 @@ pub(crate) struct Extensions {
     /// Network Load Balancer that gives the API one address for `api_access_cidrs`. Enable it with `{}`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) api_load_balancer: Option<ApiLoadBalancer>,
+    /// Whether each Service of type `LoadBalancer` gets a Network Load Balancer. See
+    /// [the guide](../kubernetes/load-balancer-services.md).
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) load_balancer_services: bool,
     /// Additional tags on the cluster's AWS resources. See [the guide](../kubernetes/company-accounts.md).
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) tags: BTreeMap<String, String>,
@@ -40,6 +44,7 @@ impl Extensions {
     const FIELDS: &[&str] = &[
         "network_policy",
         "api_load_balancer",
+        "load_balancer_services",
         "tags",
         "permissions_boundary",
         "ingress_hostname",
@@ -51,6 +56,7 @@ impl Extensions {
         match name {
             "network_policy" => self.network_policy = map.next_value()?,
             "api_load_balancer" => self.api_load_balancer = map.next_value()?,
+            "load_balancer_services" => self.load_balancer_services = map.next_value()?,
             "tags" => self.tags = map.next_value()?,
             "permissions_boundary" => self.permissions_boundary = map.next_value()?,
             "ingress_hostname" => self.ingress_hostname = map.next_value()?,

@@ -66,7 +66,7 @@ impl ClusterFile {
     ) -> AddonFacts {
         let account = account.unwrap_or(ACCOUNT);
         let role = |name: &str| format!("arn:{}:iam::{account}:role/placeholder-{name}", names.partition());
-        let roles = ["cluster-autoscaler", "ebs-csi", "node-termination-handler"];
+        let roles = ["aws-load-balancer-controller", "cluster-autoscaler", "ebs-csi", "node-termination-handler"];
         let resources = addons::Facts {
             account_id: Some(account.into()),
             pod_subnets: subnets(&[], 3).map(|(zone, id)| (format!("{}{zone}", names.region), id)).collect(),
@@ -80,11 +80,16 @@ impl ClusterFile {
             ..addons::Facts::default()
         };
         let load_balancer_hostname = cluster.load_balancer.is_some().then(|| "placeholder.invalid".into());
+
+        let mut balancers = addons::LoadBalancerFacts::default();
+        balancers.stack_name = names.stack();
+        balancers.vpc_id = "vpc-placeholder".into();
         AddonFacts {
             resources,
             public_pod_subnets: false,
             web_identity: cluster.workload_identity,
             load_balancer_hostname,
+            load_balancer_services: cluster.extensions().load_balancer_services.then_some(balancers),
         }
     }
 }

@@ -104,6 +104,7 @@ impl ClusterFile {
         let mut features = super::customization::features(cluster);
         features.load_balancer.clone_from(&cluster.load_balancer);
         features.api_load_balancer.clone_from(&cluster.extensions().api_load_balancer);
+        features.load_balancer_services = cluster.extensions().load_balancer_services;
         features.session_manager = cluster.session_manager;
         features.replica = cluster.backup_replica.as_ref().map(|replica| config.names.replica(&replica.region));
         features.metrics_ports = cluster.components.metrics_ports();

@@ -150,6 +150,11 @@ impl Warnings {
             self.add(&format!("{path}.network_policy"), problem);
         }
 
+        if cluster.extensions().load_balancer_services && switch("aws-load-balancer-controller") == Some(false) {
+            let problem = "serves no Service, because `addons.enabled.aws-load-balancer-controller` is false";
+            self.add(&format!("{path}.load_balancer_services"), problem);
+        }
+
         let has_vpc_cni = switch("aws-vpc-cni").unwrap_or(cluster.addons.aws);
         let has_own_prefix = json!(cluster.addons.patches).to_string().contains("--pod-interface-name-prefix");
         if cluster.extensions().network_policy && !has_vpc_cni && !has_own_prefix {

@@ -3,7 +3,8 @@
 //! It runs on every controller, and the holder of a Lease acts. `csr` and `node` reduce API objects to plain data,
 //! `approval` and `cleanup` decide without IO, and `approver` and `sweeper` poll and apply. `removal` frees the
 //! Pods and volumes of the Nodes that `cleanup` selects, and `pod_identity` repairs workloads that restarted before the
-//! Pod identity webhook. `labeler` alone runs on every replica.
+//! Pod identity webhook. `services` assists the AWS Load Balancer Controller, with the annotations that
+//! `service_defaults` chooses. `labeler` alone runs on every replica.
 
 mod approval;
 mod approver;
@@ -13,6 +14,8 @@ mod labeler;
 mod node;
 mod pod_identity;
 mod removal;
+mod service_defaults;
+mod services;
 mod sweeper;
 
 pub(crate) use approval::Reserved;
@@ -22,6 +25,7 @@ use crate::daemons::election::Election;
 use crate::support::kube_client;
 use anyhow::{Context, Result};
 use camino::Utf8PathBuf;
+use control_plane_aws::Aws;
 use kube::Client;
 use std::time::Duration;
 use tokio::signal::unix::{SignalKind, signal};
@@ -41,6 +45,7 @@ pub(crate) struct NodeController {
     pub(crate) reserved: Reserved,
     /// The EC2 client and this controller's instance ID, on AWS.
     pub(crate) ec2: Option<(e2d_ec2::Client, String)>,
+    pub(crate) aws: Option<Aws>,
 }
 
 impl NodeController {
@@ -84,6 +89,7 @@ impl NodeController {
             () = approver::run(client, &self.reserved, self.ec2.as_ref().map(|(ec2, _)| ec2)) => {}
             () = sweep => {}
             () = pod_identity::run(client) => {}
+            () = Box::pin(services::run(client, self.aws.as_ref())) => {}
         }
         tracing::warn!(reason = %Code::LeaderElectionFailed, "lost Lease kube-system/{LEASE}");
     }

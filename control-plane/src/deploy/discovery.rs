@@ -19,8 +19,10 @@ pub(crate) use network::Network;
 use crate::cluster::{AddonFacts, Cluster};
 use crate::code::Code;
 use crate::deploy::deployed::{Deployed, Target};
+use crate::deploy::service_balancers;
+use addons::LoadBalancerFacts;
 use anyhow::Result;
-use control_plane_stack::{Features, IssuerPhase, Outputs, Subnet};
+use control_plane_stack::{Facts, Features, IssuerPhase, Outputs, Scheme, Subnet, worker_subnets};
 use e2d_terminal::exit::Exit;
 use std::collections::BTreeSet;
 
@@ -81,6 +83,9 @@ pub(crate) async fn addon_facts(Deployed { target, outputs, features, .. }: &Dep
     let network = Network::find(target, Some(outputs)).await?;
     let is_public = |zone: &str| network.placement.pod_subnet(zone).is_some_and(|subnet| subnet.public);
     let public_pod_subnets = outputs.controllers.iter().all(|controller| is_public(&controller.zone));
+    let load_balancer_services =
+        if service_balancers::is_deployed(outputs) { Some(load_balancer_facts(target, &network)?) } else { None };
+
     let resources = addons::Facts {
         cluster: Some(target.name.clone()),
         account_id: Some(target.account.clone()),
@@ -101,5 +106,19 @@ pub(crate) async fn addon_facts(Deployed { target, outputs, features, .. }: &Dep
         public_pod_subnets,
         web_identity: features.issuer_phase == Some(IssuerPhase::Active),
         load_balancer_hostname: features.load_balancer.as_ref().map(|balancer| balancer.dns_name.clone()),
+        load_balancer_services,
     })
+}
+
+fn load_balancer_facts(target: &Target, Network { vpc_id, placement, .. }: &Network) -> Result<LoadBalancerFacts> {
+    let subnets =
+        Facts { subnets: placement.candidates.clone(), current_subnets: placement.in_use.clone(), ..Facts::default() };
+    let workers = worker_subnets(&target.file.stack(&target.cluster)?, &subnets)?;
+
+    let mut facts = LoadBalancerFacts::default();
+    facts.stack_name = target.names.stack();
+    facts.vpc_id.clone_from(vpc_id);
+    facts.internal_subnets = load_balancer::service_subnets(Scheme::Internal, placement, &workers);
+    facts.public_subnets = load_balancer::service_subnets(Scheme::InternetFacing, placement, &workers);
+    Ok(facts)
 }

@@ -6,6 +6,7 @@ mod check;
 mod network_policy;
 mod pod_identity;
 mod running;
+mod service_balancers;
 mod services;
 mod workers;
 
@@ -13,6 +14,7 @@ pub(crate) use check::{Check, Outcome, Skipped};
 
 use crate::deploy::deployed::Deployed;
 use crate::deploy::maintenance::{Clients, World, health, skew};
+use crate::deploy::service_balancers::is_deployed;
 use crate::deploy::status::unfinished;
 use anyhow::Result;
 
@@ -57,7 +59,12 @@ async fn check_running(clients: &Clients, world: &World, check: &mut impl FnMut(
             check("versions", skew::check(world, &world.target_version).map_err(Into::into));
             check("workers", workers::nodes(world));
             check("load-balancer", workers::targets(world));
-            check("services", services::check(&client).await);
+            if is_deployed(&deployed.outputs) {
+                check("services", Box::pin(service_balancers::serving(deployed, &client)).await);
+                check("service-orphans", Box::pin(service_balancers::orphans(deployed, &client)).await);
+            } else {
+                check("services", services::check(&client).await);
+            }
             check("kubelets", running::kubelets(&client, world).await);
             check("network-policy", network_policy::check(&client).await);
             check("addons", running::addons(&client).await);

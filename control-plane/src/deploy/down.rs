@@ -33,6 +33,9 @@ pub(crate) async fn run(
 
     for action in &actions {
         progress::line(&format!("* {}", report::describe(target, *action)));
+        for resource in action.select(&observed.service_resources) {
+            progress::line(&format!("  {resource}"));
+        }
     }
     let released = show_released_disks(target, &actions).await;
 

@@ -1,7 +1,7 @@
 //! Tries a deployed cluster's features with real workloads, in a temporary namespace.
 //!
 //! `sandbox` is that namespace, and `pods` runs servers and probes in it, on the Nodes that `nodes` chooses. The checks are
-//! in `network`, `ingress`, `identity` and `data`. `runs` tells killed runs from running ones, and `cleanup` removes
+//! in `network`, `ingress`, `service`, `identity` and `data`. `runs` tells killed runs from running ones, and `cleanup` removes
 //! what they made.
 
 mod api;
@@ -14,10 +14,12 @@ mod nodes;
 mod pods;
 mod runs;
 mod sandbox;
+mod service;
 
 use crate::code::Code;
 use crate::deploy::deployed::Deployed;
 use crate::deploy::doctor::Check;
+use crate::deploy::service_balancers;
 use anyhow::Result;
 use api::Kube;
 use clap::ValueEnum;
@@ -32,6 +34,7 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// How long a check may overrun the timeout, so that its last attempt can report a cause.
 const GRACE_PERIOD: Duration = Duration::from_secs(35);
 
+#[derive(Clone)]
 pub(crate) struct Options {
     /// If empty, all features are tried.
     pub(crate) only: Vec<Feature>,
@@ -52,6 +55,14 @@ pub(crate) enum Feature {
     WebIdentity,
     NetworkPolicy,
     Undo,
+    LoadBalancerService,
+}
+
+impl Feature {
+    /// AWS takes minutes to create a load balancer, and to delete one.
+    fn timeout_factor(self) -> u32 {
+        if self == Self::LoadBalancerService { 5 } else { 1 }
+    }
 }
 
 /// Runs the checks and then the cleanup, and reports each. A first signal ends the checks, and a second the cleanup.
@@ -83,7 +94,9 @@ pub(crate) async fn run(deployed: &Deployed, options: &Options, report: &mut dyn
     };
 
     note(&format!("removing namespace {namespace}"));
-    let mut removal = Box::pin(cleanup::run(&deployed.target, &admin, &namespace, options.timeout));
+    let may_have_balancer = service_balancers::is_deployed(&deployed.outputs);
+    let factor = if may_have_balancer { Feature::LoadBalancerService.timeout_factor() } else { 1 };
+    let mut removal = Box::pin(cleanup::run(&deployed.target, &admin, &namespace, options.timeout * factor));
     let removed = loop {
         if is_interrupted {
             note("finishing the cleanup; press Ctrl-C again to leave it to the next run");
@@ -118,6 +131,9 @@ async fn run_checks(sandbox: &Sandbox<'_>, report: &mut dyn FnMut(Check)) {
 }
 
 async fn run_check(sandbox: &Sandbox<'_>, feature: Feature) -> Check {
+    let options = Options { timeout: sandbox.options.timeout * feature.timeout_factor(), ..sandbox.options.clone() };
+    let sandbox = &sandbox.with_options(&options);
+
     let (name, check) = match feature {
         Feature::PodTraffic => ("pod-traffic", network::pod_traffic(sandbox).boxed_local()),
         Feature::Dns => ("dns", network::dns(sandbox).boxed_local()),
@@ -127,6 +143,7 @@ async fn run_check(sandbox: &Sandbox<'_>, feature: Feature) -> Check {
         Feature::WebIdentity => ("web-identity", identity::check(sandbox).boxed_local()),
         Feature::NetworkPolicy => ("network-policy", network::policy(sandbox).boxed_local()),
         Feature::Undo => ("undo", data::undo(sandbox).boxed_local()),
+        Feature::LoadBalancerService => ("load-balancer-service", service::check(sandbox).boxed_local()),
     };
 
     let limit = sandbox.options.timeout + GRACE_PERIOD;

@@ -147,6 +147,11 @@ rules:
 - apiGroups: [apps]
   resources: [daemonsets/status, replicasets/status, statefulsets/status]
   verbs: [patch]
+# Exists only with the add-on aws-load-balancer-controller, which grants the further permissions.
+- apiGroups: [""]
+  resources: [configmaps]
+  resourceNames: [load-balancer-services]
+  verbs: [get]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding

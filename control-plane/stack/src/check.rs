@@ -87,6 +87,11 @@ impl Features {
             return Err(Error::Invalid(message.into()));
         }
 
+        if self.load_balancer_services {
+            let (key, _) = crate::resources::service_balancers::target_tag(&config.names);
+            plain_text("load_balancer_services: the tag key with `sysenv` and `name`", &key, 128)?;
+        }
+
         if let Some(replica) = &self.replica {
             let field = "backup_replica.region";
             let names = &config.names;

@@ -11,6 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Workers, ingress and web identity: their settings, and what discovery found for them. The default adds nothing.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
+#[expect(clippy::struct_excessive_bools, reason = "independent switches")]
 pub struct Features {
     pub node_groups: Vec<NodeGroup>,
     pub architectures: InstanceArchitectures,
@@ -36,6 +37,8 @@ pub struct Features {
     pub running_groups: BTreeSet<String>,
     pub load_balancer: Option<LoadBalancer>,
     pub api_load_balancer: Option<ApiLoadBalancer>,
+    /// Whether the AWS Load Balancer Controller gets a role.
+    pub load_balancer_services: bool,
     /// The load balancer's subnets, one per zone. If empty, it uses those of the workers.
     pub load_balancer_subnets: Vec<Subnet>,
     /// Public hosted zone IDs, by the load balancer's domains. Other domains get no DNS record.

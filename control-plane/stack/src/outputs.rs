@@ -1,6 +1,6 @@
 //! Reads the outputs of a cluster stack.
 
-use crate::resources::addon_roles::ADDON_ROLES;
+use crate::resources::addon_roles::{ADDON_ROLES, LOAD_BALANCER_ROLE};
 use crate::{Error, Issuer, IssuerPhase};
 use serde::{Deserialize as _, Serialize};
 use std::collections::BTreeMap;
@@ -85,7 +85,9 @@ impl Outputs {
     /// Parses the keys and values that `DescribeStacks` returns.
     pub fn parse(outputs: &BTreeMap<String, String>) -> Result<Self, Error> {
         let text = |key: &str| get::<String>(outputs, key);
-        let roles = ADDON_ROLES.iter().map(|role| Ok((role.addon.to_owned(), text(&format!("{}Arn", role.id))?)));
+        let optional_role = Some(LOAD_BALANCER_ROLE).filter(|role| outputs.contains_key(&format!("{}Arn", role.id)));
+        let roles = ADDON_ROLES.into_iter().chain(optional_role);
+        let roles = roles.map(|role| Ok((role.addon.to_owned(), text(&format!("{}Arn", role.id))?)));
         // The keys of one controller's outputs share a suffix, and each controller has a `Zone` output.
         let suffixes = outputs.keys().filter_map(|key| key.strip_prefix("Zone"));
 

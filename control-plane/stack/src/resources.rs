@@ -15,6 +15,7 @@ pub(crate) mod node_groups;
 mod oidc_provider;
 mod platform;
 mod security_groups;
+pub(crate) mod service_balancers;
 mod termination;
 
 use crate::{Config, Error, Facts, Features, Template, controller_subnets, worker_subnets};

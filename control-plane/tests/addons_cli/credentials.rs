@@ -4,7 +4,8 @@ use crate::project::{Project, avoids_controllers, find, pod, variable};
 use serde_json::{Value, json};
 
 /// The Deployments that call AWS, and the ends of their roles' names in the example facts.
-const CLIENTS: [(&str, &str); 3] = [
+const CLIENTS: [(&str, &str); 4] = [
+    ("aws-load-balancer-controller", "load-balancers"),
     ("cluster-autoscaler", "autoscaler"),
     ("ebs-csi-controller", "ebs-controller"),
     ("aws-node-termination-handler", "termination-handler"),
@@ -24,7 +25,7 @@ fn with_workload_identity() -> Project {
 
 #[test]
 fn addons_that_call_aws_need_a_source_of_credentials() {
-    let project = Project::new().with("install_default_services", false);
+    let project = Project::new().with("install_default_services", false).with("load_balancer_services", false);
     let [yaml, log] = project.run("render", 0);
     assert!(log.contains("no AWS credentials for ebs-csi, node-termination-handler, cluster-autoscaler;"), "{log}");
     assert!(yaml.contains("ebs-csi-controller") && !yaml.contains("iam.amazonaws.com/role:"));
@@ -85,7 +86,7 @@ fn web_identity_replaces_kube2iam_only_once_it_is_active() {
 #[test]
 fn workload_identity_enables_the_webhook() {
     let has_webhook =
-        |project: Project| project.render("").iter().any(|object| object["kind"] == "MutatingWebhookConfiguration");
+        |project: Project| project.render("").iter().any(|object| object["metadata"]["name"] == "pod-identity-webhook");
     assert!(has_webhook(with_workload_identity()));
     assert!(!has_webhook(with_workload_identity().with("workload_identity", false)));
 }

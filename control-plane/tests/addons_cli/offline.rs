@@ -44,7 +44,7 @@ fn every_workload_has_its_own_account_requests_and_a_pinned_image() {
             assert!(container["image"].as_str().unwrap().rsplit_once(':').unwrap().1.contains('.'), "{container}");
         }
     }
-    assert_eq!(accounts.len(), 20);
+    assert_eq!(accounts.len(), 21);
 }
 
 #[test]
@@ -74,6 +74,7 @@ fn every_addon_is_documented_and_has_an_off_switch() {
 fn top_level_switches_work_and_only_aws_needs_facts() {
     let project =
         Project::new().with("facts", json!({})).with("addons", json!({"aws": false, "enabled": {"datadog": true}}));
+    let project = project.with("load_balancer_services", false);
     let enabled = addons(&project.with("enable_coredns", false).with("install_default_services", false).render(""));
     let expected = "cross-cluster-roles datadog kube-network-policies kube-proxy kubelet-roles metrics-server \
         monitoring-roles namespaces node-feature-discovery sealed-secrets traefik";

@@ -30,6 +30,7 @@ impl Project {
             "service_cidr": "10.96.0.0/16",
             "enable_sealed_secrets": true,
             "network_policy": true,
+            "load_balancer_services": true,
             "extra_namespaces": ["search"],
             "extra_secrets": [{
                 "namespace": "search", "name": "login", "string_data": {"password": PASSWORD, "old": "unused"},

@@ -60,6 +60,23 @@ pub(super) fn subnets(
     Ok(chosen.into_iter().cloned().collect())
 }
 
+/// Chooses the default subnets of Services' load balancers: at most one in each zone of the `workers`. Returns none if
+/// the VPC's owner has chosen them by tags.
+pub(super) fn service_subnets(scheme: Scheme, placement: &Placement, workers: &[Subnet]) -> Vec<String> {
+    if placement.tagged_schemes.contains(&scheme) {
+        return Vec::new();
+    }
+
+    let chosen = workers.iter().filter_map(|worker| {
+        if worker.public || scheme == Scheme::Internal {
+            return Some(worker);
+        }
+        let public = placement.all.iter().filter(|subnet| subnet.public && subnet.zone == worker.zone);
+        public.min_by_key(|subnet| (!placement.for_load_balancers.contains(&subnet.id), &subnet.id))
+    });
+    chosen.map(|subnet| subnet.id.clone()).collect()
+}
+
 /// Takes the first subnet in each of the workers' zones, and adds other zones only to reach the minimum.
 fn one_per_zone<'a>(mut ranked: Vec<&'a Subnet>, workers: &[Subnet]) -> Vec<&'a Subnet> {
     let mut zones = BTreeSet::new();
@@ -151,6 +168,22 @@ mod tests {
         ] {
             assert_eq!(choose(settings, workers, &Current::default()).unwrap(), expected, "{settings} {workers:?}");
         }
+    }
+
+    #[test]
+    fn services_get_subnets_in_the_workers_zones_unless_tags_choose_them() {
+        let all = ["a", "ap1", "ap2", "b", "bp1", "c"].map(subnet).into();
+        let mut placement = Placement { all, for_load_balancers: ["ap2".into()].into(), ..Placement::default() };
+        let private = ["a", "b", "c"].map(subnet);
+        let public = ["ap1", "bp1"].map(subnet);
+
+        assert_eq!(service_subnets(Scheme::Internal, &placement, &private), ["a", "b", "c"]);
+        assert_eq!(service_subnets(Scheme::InternetFacing, &placement, &private), ["ap2", "bp1"]);
+        assert_eq!(service_subnets(Scheme::Internal, &placement, &public), ["ap1", "bp1"]);
+        assert_eq!(service_subnets(Scheme::InternetFacing, &placement, &public), ["ap1", "bp1"]);
+
+        placement.tagged_schemes = vec![Scheme::Internal];
+        assert!(service_subnets(Scheme::Internal, &placement, &private).is_empty());
     }
 
     #[test]

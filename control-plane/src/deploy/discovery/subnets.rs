@@ -3,12 +3,13 @@
 use crate::code::Code;
 use crate::error::Coded;
 use control_plane_aws::{Subnet, SubnetRouting};
-use control_plane_stack::{Names, Subnet as Candidate};
+use control_plane_stack::{Names, Scheme, Subnet as Candidate};
 use e2d_terminal::exit::Exit;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Marks subnets for internet-facing load balancers, as EKS and kops do.
 const LOAD_BALANCER_TAG: &str = "kubernetes.io/role/elb";
+const INTERNAL_LOAD_BALANCER_TAG: &str = "kubernetes.io/role/internal-elb";
 
 /// All subnets and route tables of a VPC.
 pub(super) struct Layout<'a> {
@@ -26,6 +27,8 @@ pub(crate) struct Placement {
     pub(crate) all: Vec<Candidate>,
     /// IDs of the subnets that are tagged for internet-facing load balancers.
     pub(crate) for_load_balancers: BTreeSet<String>,
+    /// The schemes for which the AWS Load Balancer Controller finds subnets by their role tag.
+    pub(crate) tagged_schemes: Vec<Scheme>,
     /// Subnets that controllers and workers may use.
     pub(crate) candidates: Vec<Candidate>,
     /// The subnets of the existing controllers.
@@ -90,12 +93,26 @@ impl Layout<'_> {
         Ok(Placement {
             all: self.subnets.iter().map(to_candidate).collect(),
             for_load_balancers: for_load_balancers.map(|subnet| subnet.id.clone()).collect(),
+            tagged_schemes: self.tagged_schemes(),
             candidates: controllers.iter().copied().map(to_candidate).collect(),
             in_use: self.in_use.clone(),
             isolated: isolated.map(|subnet| subnet.id.clone()).collect(),
             pod_subnets,
             route_tables: self.tables_by_zone(tagged.chain(pods).chain(controllers)),
         })
+    }
+
+    fn tagged_schemes(&self) -> Vec<Scheme> {
+        let mut schemes = Vec::new();
+        for (scheme, key) in
+            [(Scheme::Internal, INTERNAL_LOAD_BALANCER_TAG), (Scheme::InternetFacing, LOAD_BALANCER_TAG)]
+        {
+            let mut values = self.subnets.iter().filter_map(|subnet| subnet.tags.get(key));
+            if values.any(|value| value.is_empty() || value == "1") {
+                schemes.push(scheme);
+            }
+        }
+        schemes
     }
 
     /// Returns the subnets with the given IDs, or the default ones if no ID is given.

@@ -7,10 +7,10 @@ use k8s_openapi::api::core::v1::Service;
 use kube::api::{Api, ListParams};
 use kube::{Client, ResourceExt as _};
 
-const UNSUPPORTED: Warning = Warning {
-    message: "`type: LoadBalancer` is not supported, so these Services get no address",
-    hint: "set `type: ClusterIP`, and run `kubectl --namespace NAMESPACE create ingress NAME --rule 'HOST/*=NAME:PORT'`; \
-           for protocols other than HTTP, use `type: NodePort`",
+const UNSERVED: Warning = Warning {
+    message: "`load_balancer_services` is off, so these Services of `type: LoadBalancer` get no address",
+    hint: "set `load_balancer_services: true` and run `control-plane up`; or, for HTTP, set `type: ClusterIP` and run \
+           `kubectl --namespace NAMESPACE create ingress NAME --rule 'HOST/*=NAME:PORT'`",
 };
 
 pub(super) async fn check(client: &Client) -> Result<()> {
@@ -21,7 +21,7 @@ pub(super) async fn check(client: &Client) -> Result<()> {
     if unserved.is_empty() {
         return Ok(());
     }
-    Err(UNSUPPORTED).context(format!("{UNSUPPORTED}: {}", summarize(&unserved)))
+    Err(UNSERVED).context(format!("{UNSERVED}: {}", summarize(&unserved)))
 }
 
 fn is_unserved(service: &Service) -> bool {

@@ -9,6 +9,7 @@ use crate::deploy::deployed::{Deployed, Target};
 use crate::deploy::maintenance::{Clients, Task};
 use crate::deploy::operation::{self, Lock, Phase, Record};
 use crate::deploy::poll::Poll;
+use crate::deploy::service_balancers;
 use crate::support::progress;
 use anyhow::{Context as _, Result};
 use control_plane_aws::{Group, Size};
@@ -53,6 +54,9 @@ impl Teardown<'_> {
             Action::StopControllers => self.stop_controllers().await,
             Action::RemoveRoutes => Deployed::load(self.target).await?.remove_routes().await,
             Action::DeletePodInterfaces => self.delete_pod_interfaces().await,
+            Action::DeleteServiceBalancers | Action::DeleteServiceSecurityGroups => {
+                self.delete_service_resources(action).await
+            }
             Action::DeleteStack(layer) => self.delete_stack(layer).await,
             Action::ResetRecord => self.lock()?.update(Record::reset).await,
             Action::UnpublishOutputs => self.delete_parameters(&self.observed.published).await,
@@ -147,6 +151,28 @@ impl Teardown<'_> {
                 return Ok(());
             }
             poll.wait(&format!("waiting for network interfaces to detach: {}", attached.join(", "))).await?;
+        }
+    }
+
+    /// A load balancer releases its target groups and security groups some time after its deletion.
+    async fn delete_service_resources(&self, action: Action) -> Result<()> {
+        let mut poll = Poll::new(Code::TeardownPending, self.timeout);
+        loop {
+            let mut in_use = Vec::new();
+            for resource in action.select(&service_balancers::resources(self.target).await?) {
+                match Box::pin(self.target.aws.delete_service_resource(&resource)).await {
+                    Ok(()) => progress::line(&format!("  deleted {resource}")),
+                    Err(error) if error.is("ResourceInUse") || error.is("DependencyViolation") => {
+                        in_use.push(format!("{resource} ({})", error.message));
+                    }
+                    Err(error) => return Err(error.into()),
+                }
+            }
+
+            if in_use.is_empty() {
+                return Ok(());
+            }
+            poll.wait_for_each("waiting for resources that are still in use", &in_use).await?;
         }
     }
 

@@ -1,12 +1,12 @@
 //! Reads what exists of a cluster. Uses stack resources instead of outputs, which a failed stack lacks.
 
-use super::plan::Observed;
+use super::plan::{Action, Observed};
 use crate::deploy::cloudformation::{GROUP, INTERFACE, Layer, SECURITY_GROUP, StackClient, StackState, physical_ids};
 use crate::deploy::deployed::Target;
-use crate::deploy::outputs;
+use crate::deploy::{outputs, service_balancers};
 use anyhow::Result;
-use control_plane_aws::{Aws, ErrorKind, GroupMember, StackResource};
-use control_plane_stack::is_node_group;
+use control_plane_aws::{Aws, ErrorKind, GroupMember, ServiceResourceKind, StackResource};
+use control_plane_stack::{Outputs, is_node_group};
 use std::time::Duration;
 
 const LOAD_BALANCER: &str = "AWS::ElasticLoadBalancingV2::LoadBalancer";
@@ -34,6 +34,8 @@ pub(super) async fn observe(target: &Target, timeout: Duration) -> Result<Observ
     observed.published = outputs::disposable(target).await?;
     observed.releases = aws.parameters(&format!("{}/releases", names.secrets_path())).await?.into_keys().collect();
 
+    Box::pin(read_service_resources(target, &mut observed)).await?;
+
     // A draft is a stack whose first change set was never executed.
     let has_resources =
         !matches!(StackState::of(observed.stack(Layer::Controllers)), StackState::Absent | StackState::Draft);
@@ -46,13 +48,34 @@ pub(super) async fn observe(target: &Target, timeout: Duration) -> Result<Observ
         observed.node_groups = aws.groups(&physical_ids(&workers, GROUP)).await?;
         observed.interfaces = unmanaged_interfaces(aws, &resources).await?;
 
-        match Box::pin(aws.security_group_references(&physical_ids(&resources, SECURITY_GROUP))).await {
+        let of_services = Action::DeleteServiceSecurityGroups.select(&observed.service_resources);
+        let mut security_groups = physical_ids(&resources, SECURITY_GROUP);
+        security_groups.extend(of_services.into_iter().map(|group| group.id));
+        match Box::pin(aws.security_group_references(&security_groups)).await {
             Err(error) if error.kind == ErrorKind::Denied => observed.references_denied = Some(error),
             references => observed.references = references?,
         }
     }
 
     Ok(observed)
+}
+
+/// Reads nothing for a cluster without `load_balancer_services`, whose operator may lack the permissions.
+async fn read_service_resources(target: &Target, observed: &mut Observed) -> Result<()> {
+    let outputs = observed.stack(Layer::Controllers).and_then(|stack| Outputs::parse(&stack.outputs).ok());
+    observed.has_balancer_controller = outputs.as_ref().is_some_and(service_balancers::is_deployed);
+    if !observed.has_balancer_controller && !target.cluster.extensions().load_balancer_services {
+        return Ok(());
+    }
+
+    observed.service_resources = service_balancers::resources(target).await?;
+    for resource in &observed.service_resources {
+        let is_balancer = resource.kind == ServiceResourceKind::LoadBalancer;
+        if is_balancer && target.aws.is_load_balancer_protected(&resource.id).await? {
+            observed.protected_balancers.push(resource.clone());
+        }
+    }
+    Ok(())
 }
 
 /// Lists the interfaces in a stack's security groups that neither the stack nor its load balancer created.

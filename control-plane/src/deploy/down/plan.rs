@@ -4,7 +4,9 @@ use crate::code::Code;
 use crate::deploy::cloudformation::{Layer, StackState};
 use crate::deploy::operation::{Phase, Record};
 use crate::error::Coded;
-use control_plane_aws::{AwsError, Group, GroupMember, GroupReference, Size, Stack};
+use control_plane_aws::{
+    AwsError, Group, GroupMember, GroupReference, ServiceResource, ServiceResourceKind, Size, Stack,
+};
 use e2d_terminal::exit::Exit;
 use std::collections::BTreeSet;
 
@@ -38,6 +40,11 @@ pub(super) struct Observed {
     /// The rules of other security groups that name the stack's.
     pub(super) references: Vec<GroupReference>,
     pub(super) references_denied: Option<AwsError>,
+    /// Whether a load balancer controller runs, which may still add to `service_resources`.
+    pub(super) has_balancer_controller: bool,
+    pub(super) service_resources: Vec<ServiceResource>,
+    /// The load balancers among them that have deletion protection.
+    pub(super) protected_balancers: Vec<ServiceResource>,
     pub(super) record: Record,
 }
 
@@ -50,7 +57,11 @@ pub(super) enum Action {
     StopControllers,
     RemoveRoutes,
     DeletePodInterfaces,
+    /// Deletes the load balancers and target groups of Services.
+    DeleteServiceBalancers,
     DeleteStack(Layer),
+    /// Comes after the stack, whose security groups have rules that name one of these.
+    DeleteServiceSecurityGroups,
     ResetRecord,
     UnpublishOutputs,
     DeleteArtifacts,
@@ -61,6 +72,17 @@ pub(super) enum Action {
     DeleteKey,
     /// Deletes the operation record, and then the bucket and its stack if no other cluster uses them.
     ReleaseBucket,
+}
+
+impl Action {
+    /// Returns those of the resources that this action deletes.
+    pub(super) fn select(self, resources: &[ServiceResource]) -> Vec<ServiceResource> {
+        let selected = resources.iter().filter(|resource| match resource.kind {
+            ServiceResourceKind::SecurityGroup => self == Self::DeleteServiceSecurityGroups,
+            _ => self == Self::DeleteServiceBalancers,
+        });
+        selected.cloned().collect()
+    }
 }
 
 impl Observed {
@@ -80,11 +102,14 @@ pub(super) fn is_pod_interface(interface: &GroupMember) -> bool {
 
 pub(super) fn plan(observed: &Observed, mode: Mode) -> Result<Vec<Action>, Coded> {
     let mut actions = stop(observed, mode);
+    actions.extend(for_services(observed, Action::DeleteServiceBalancers));
     if let Some(stack) = observed.stack(Layer::Controllers) {
         actions.extend((!stack.outputs.is_empty()).then_some(Action::RemoveRoutes));
         actions.extend((StackState::of(Some(stack)) != StackState::Draft).then_some(Action::DeletePodInterfaces));
         actions.push(Action::DeleteStack(Layer::Controllers));
     }
+    actions.extend(for_services(observed, Action::DeleteServiceSecurityGroups));
+
     let is_recorded = actions.contains(&Action::MarkStopping) || observed.record.started;
     actions.extend(is_recorded.then_some(Action::ResetRecord));
     actions.extend((!observed.published.is_empty()).then_some(Action::UnpublishOutputs));
@@ -92,10 +117,17 @@ pub(super) fn plan(observed: &Observed, mode: Mode) -> Result<Vec<Action>, Coded
     if mode == Mode::DeleteBackups {
         actions.extend(purge(observed));
     }
+
     check_stacks(observed, mode)?;
+    check_balancers(observed)?;
     check_interfaces(observed)?;
     check_references(observed)?;
     Ok(actions)
+}
+
+fn for_services(observed: &Observed, action: Action) -> Option<Action> {
+    let may_have_work = observed.has_balancer_controller || !action.select(&observed.service_resources).is_empty();
+    may_have_work.then_some(action)
 }
 
 fn stop(Observed { groups, node_groups, record, has_bucket, .. }: &Observed, mode: Mode) -> Vec<Action> {
@@ -148,6 +180,18 @@ fn check_stacks(observed: &Observed, mode: Mode) -> Result<(), Coded> {
     };
     Err(Code::StackProtected.error(format!("stack {name} has termination protection")).hint(format!(
         "run `aws cloudformation update-termination-protection --no-enable-termination-protection --stack-name {name}`"
+    )))
+}
+
+fn check_balancers(Observed { protected_balancers, region, .. }: &Observed) -> Result<(), Coded> {
+    let Some(balancer) = protected_balancers.first() else { return Ok(()) };
+
+    Err(Code::StackProtected.error(format!("{balancer} has deletion protection")).hint(format!(
+        "set deletion_protection.enabled=false in the Service's annotation \
+         service.beta.kubernetes.io/aws-load-balancer-attributes; without the Service or a running cluster, run `aws \
+         elbv2 modify-load-balancer-attributes --region {region} --load-balancer-arn {} --attributes \
+         Key=deletion_protection.enabled,Value=false`",
+        balancer.id
     )))
 }
 

@@ -16,6 +16,8 @@ pub(super) fn describe(target: &Target, action: Action) -> String {
         Action::StopControllers => "terminate the controllers".into(),
         Action::RemoveRoutes => "remove routes to the controllers".into(),
         Action::DeletePodInterfaces => "delete leftover Pod network interfaces".into(),
+        Action::DeleteServiceBalancers => "delete the load balancers of Services, and with them their addresses".into(),
+        Action::DeleteServiceSecurityGroups => "delete the security groups of those load balancers".into(),
         Action::DeleteStack(layer) => format!("delete stack {}", layer.stack(names)),
         Action::ResetRecord => "clear the operation record".into(),
         Action::UnpublishOutputs => "delete the outputs from Parameter Store".into(),

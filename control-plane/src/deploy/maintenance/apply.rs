@@ -19,6 +19,7 @@ pub(super) async fn apply(clients: &Clients, action: &Action, timeout: Duration)
         Action::Uncordon(names) => {
             let client = admin.client().await?;
             for name in names {
+                nodes::set_exclusion(&client, name, false).await?;
                 nodes::set_cordon(&client, name, false).await?;
             }
         }
@@ -26,6 +27,12 @@ pub(super) async fn apply(clients: &Clients, action: &Action, timeout: Duration)
             let client = admin.client().await?;
             for name in names {
                 nodes::taint_outdated(&client, name).await?;
+            }
+        }
+        Action::Exclude(names) => {
+            let client = admin.client().await?;
+            for name in names {
+                nodes::set_exclusion(&client, name, true).await?;
             }
         }
         Action::DeleteNodes(names) => Box::pin(nodes::delete(&admin.client().await?, names, timeout)).await?,

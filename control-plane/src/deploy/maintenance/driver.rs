@@ -107,7 +107,11 @@ impl<'a> Driver<'a> {
         // Any outcome but `Soaking` restarts the soak period.
         let healthy_since = self.healthy_since.take();
         let observed_at = Timestamp::now();
-        let world = self.clients.observe().await?;
+        let mut world = self.clients.observe().await?;
+        if matches!(task, Task::Roll { .. }) {
+            let targets = Box::pin(self.clients.service_targets(&world)).await;
+            world.service_targets = targets.map_err(|error| format!("{error:#}"));
+        }
         self.tally.update(task, &world, &self.lock.record());
 
         // If this run paused etcd, wait once for the backup replica to copy the final snapshot, before the next steps
@@ -146,7 +150,7 @@ impl<'a> Driver<'a> {
         if Timestamp::now().duration_since(observed).unsigned_abs() > MAX_OBSERVATION_AGE {
             return Ok(retrying("reading the cluster's state took too long".into()));
         }
-        let is_repeat = self.applied.contains(&action);
+        let is_repeat = action.repeats(&self.applied);
         if !is_repeat {
             progress::line(&action.to_string());
         }

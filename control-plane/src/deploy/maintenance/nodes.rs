@@ -14,6 +14,9 @@ use std::time::Duration;
 /// Marks a cordon by `roll` or `pause`, so that `resume` leaves an operator's cordon in place.
 const DRAINED: &str = "control-plane.e2d/drained";
 const OUTDATED_TAINT: &str = "control-plane.e2d/outdated";
+/// Takes a Node out of the load balancers of Services, whatever its value. The value tells ours from an operator's.
+const EXCLUSION_LABEL: &str = "node.kubernetes.io/exclude-from-external-load-balancers";
+const EXCLUDED_BY_ROLL: &str = "control-plane-roll";
 const DETACH_TIMEOUT: Duration = Duration::from_mins(2);
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
 
@@ -25,6 +28,8 @@ fn summarize(node: Node) -> world::Node {
     let name = node.name_any();
     let (is_controller, is_marked) =
         (node.labels().contains_key(CONTROLLER_LABEL), node.annotations().contains_key(DRAINED));
+    let is_excluded = is_excluded(&node);
+    let has_exclusion_label = node.labels().contains_key(EXCLUSION_LABEL);
     let (spec, status) = (node.spec.unwrap_or_default(), node.status.unwrap_or_default());
     let provider = spec.provider_id.as_deref().and_then(|id| id.strip_prefix("aws://"));
     world::Node {
@@ -39,7 +44,25 @@ fn summarize(node: Node) -> world::Node {
         is_cordoned: spec.unschedulable == Some(true),
         is_drained: is_marked && spec.unschedulable == Some(true),
         is_tainted: spec.taints.iter().flatten().any(|taint| taint.key == OUTDATED_TAINT),
+        is_excluded,
+        has_exclusion_label,
     }
+}
+
+fn is_excluded(node: &Node) -> bool {
+    node.labels().get(EXCLUSION_LABEL).is_some_and(|value| value == EXCLUDED_BY_ROLL)
+}
+
+/// Takes a Node out of the load balancers of Services, or puts it back if `roll` took it out.
+pub(super) async fn set_exclusion(client: &Client, name: &str, excluded: bool) -> Result<()> {
+    let api = Api::<Node>::all(client.clone());
+    let Some(node) = api.get_opt(name).await? else { return Ok(()) };
+    if is_excluded(&node) == excluded {
+        return Ok(());
+    }
+
+    let patch = json!({"metadata": {"labels": {EXCLUSION_LABEL: excluded.then_some(EXCLUDED_BY_ROLL)}}});
+    api.patch(name, &PatchParams::default(), &Patch::Merge(patch)).await.map(drop)
 }
 
 /// Cordons or uncordons a Node, unless it is already in that state or gone.

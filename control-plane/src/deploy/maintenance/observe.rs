@@ -6,7 +6,8 @@ use super::world::{Controller, NodeGroup, World};
 use super::{health, node_groups, nodes};
 use crate::code::Code;
 use crate::deploy::deployed::{Admin, Deployed};
-use anyhow::Result;
+use crate::deploy::service_balancers::{self, ServiceTargets};
+use anyhow::{Context as _, Result};
 use control_plane_aws::{Interface, Launch, Partial};
 use futures_util::future::try_join_all;
 use jiff::Timestamp;
@@ -64,11 +65,22 @@ impl Clients {
             booting_workers: BTreeSet::new(),
             targets: None,
             api_targets: self.api_targets().await,
+            service_targets: Ok(Vec::new()),
             nodes,
             target_version: outputs.kubernetes_version.clone(),
         };
         Box::pin(self.describe_workers(&mut world)).await?;
         Ok(world)
+    }
+
+    /// Takes a request for each port of each Service, so it is not part of every observation.
+    pub(super) async fn service_targets(&self, world: &World) -> Result<Vec<ServiceTargets>> {
+        if !service_balancers::is_deployed(&self.deployed.outputs) {
+            return Ok(Vec::new());
+        }
+
+        let ready = world.controllers.iter().find(|one| one.api.is_ok()).context("no API server is ready")?;
+        service_balancers::targets(&self.deployed.target.aws, &self.admin.client_at(ready.address)?, None).await
     }
 
     async fn api_targets(&self) -> Option<Result<ApiTargets, String>> {

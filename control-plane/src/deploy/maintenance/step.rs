@@ -30,6 +30,7 @@ pub(super) enum Action {
     Drain { nodes: Vec<String>, removal: Removal },
     Uncordon(Vec<String>),
     Taint(Vec<String>),
+    Exclude(Vec<String>),
     DeleteNodes(Vec<String>),
     Terminate(String),
     SetCapacity { group: String, desired: i32 },
@@ -60,6 +61,7 @@ impl fmt::Display for Action {
             Self::Drain { nodes, .. } => write!(f, "draining Node {}", summarize(nodes)),
             Self::Uncordon(nodes) => write!(f, "uncordoning Node {}", summarize(nodes)),
             Self::Taint(nodes) => write!(f, "tainting outdated Node {}", summarize(nodes)),
+            Self::Exclude(nodes) => write!(f, "removing Node {} from the load balancers of Services", summarize(nodes)),
             Self::DeleteNodes(nodes) => write!(f, "deleting Node {}", summarize(nodes)),
             Self::Terminate(instance) => write!(f, "terminating {instance}"),
             Self::SetCapacity { group, desired } => write!(f, "scaling {group} to {desired}"),
@@ -85,6 +87,16 @@ impl fmt::Display for Action {
 }
 
 impl Action {
+    /// Returns whether the action has already been applied for the same machine. Each replacement resizes a group in
+    /// the same way, so what came before the last termination does not count.
+    pub(super) fn repeats(&self, applied: &[Self]) -> bool {
+        let last_termination = applied.iter().rposition(|action| matches!(action, Self::Terminate(_)));
+        let is_resize = matches!(self, Self::Resize { .. } | Self::SetCapacity { .. } | Self::CancelLaunches { .. });
+
+        let start = last_termination.filter(|_| is_resize).unwrap_or_default();
+        applied[start..].contains(self)
+    }
+
     pub(super) fn drain(node: &Node, removal: Removal) -> Self {
         Self::Drain { nodes: vec![node.name.clone()], removal }
     }
@@ -95,5 +107,20 @@ pub(crate) fn summarize(items: &[String]) -> String {
     match items.split_at_checked(3) {
         Some((first, rest)) if !rest.is_empty() => format!("{} and {} more", first.join(", "), rest.len()),
         _ => items.join(", "),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_next_replacement_resizes_the_group_anew() {
+        let grow = Action::SetCapacity { group: "web".into(), desired: 4 };
+        let applied = [grow.clone(), Action::Terminate("i-1".into()), Action::Terminate("i-2".into())];
+
+        assert!(grow.repeats(&applied[..1]));
+        assert!(!grow.repeats(&applied));
+        assert!(applied[1].repeats(&applied));
     }
 }

@@ -3,6 +3,7 @@
 use super::api_targets::ApiTargets;
 use crate::code::Code;
 use crate::deploy::operation::Snapshot;
+use crate::deploy::service_balancers::ServiceTargets;
 use control_plane_aws::{Group, GroupInstance, Interface, Launch};
 use control_plane_stack::MaxSurge;
 use serde::Serialize;
@@ -22,6 +23,8 @@ pub(crate) struct World {
     pub(crate) targets: Option<Result<BTreeMap<String, String>, String>>,
     /// `None` if the API has no load balancer.
     pub(crate) api_targets: Option<Result<ApiTargets, String>>,
+    /// The target groups of Services. Only a roll reads them.
+    pub(crate) service_targets: Result<Vec<ServiceTargets>, String>,
     pub(crate) nodes: Result<Vec<Node>, String>,
     /// The Kubernetes version that new controllers install.
     pub(crate) target_version: String,
@@ -125,6 +128,10 @@ pub(crate) struct Node {
     pub(crate) is_drained: bool,
     /// Whether `roll` has tainted it, so that the scheduler prefers other Nodes.
     pub(crate) is_tainted: bool,
+    /// Whether `roll` has taken it out of the load balancers of Services.
+    pub(crate) is_excluded: bool,
+    /// Whether anyone has.
+    pub(crate) has_exclusion_label: bool,
 }
 
 /// A reason to wait or to stop.

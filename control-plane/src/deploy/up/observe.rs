@@ -8,7 +8,7 @@ use crate::cluster::{PLACEHOLDER_ISSUER, versions};
 use crate::deploy::cloudformation::{GROUP, Layer, StackState, physical_ids};
 use crate::deploy::deployed::{Deployed, Target};
 use crate::deploy::operation::Activity;
-use crate::deploy::outputs;
+use crate::deploy::{outputs, service_balancers};
 use crate::support::pool_key;
 use anyhow::Result;
 use control_plane_aws::Size;
@@ -44,6 +44,10 @@ impl Survey {
         let outputs = deployed.as_ref().map(|deployed| &deployed.outputs);
         if let Some(outputs) = outputs {
             compatibility::check_immutable(config, outputs)?;
+        }
+
+        if let Some(deployed) = &deployed {
+            service_balancers::check_removal(deployed).await?;
         }
 
         Box::pin(read_bucket_contents(request, &mut observed)).await?;

@@ -11,7 +11,7 @@ const NOT_FOUND: u16 = 404;
 const CONFLICT: u16 = 409;
 
 #[derive(Clone)]
-pub(super) struct Kube(kube::Client);
+pub(super) struct Kube(pub(super) kube::Client);
 
 impl Kube {
     pub(super) async fn connect(admin: &Admin) -> Result<Self> {

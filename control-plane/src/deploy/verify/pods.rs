@@ -179,7 +179,7 @@ fn diagnose(pod: &Value, warnings: &[Value]) -> Obstacle {
 }
 
 /// Joins the most detailed message of each reason.
-fn summarize(warnings: &[Value]) -> String {
+pub(super) fn summarize(warnings: &[Value]) -> String {
     let mut messages = BTreeMap::<&str, &str>::new();
     for warning in warnings {
         // EC2 ends a denial with hundreds of encrypted characters.

@@ -26,6 +26,11 @@ impl<'a> Sandbox<'a> {
         Self { deployed, options, kube, namespace, nodes, deadline: Instant::now() + options.timeout }
     }
 
+    /// The deadline starts anew.
+    pub(super) fn with_options(&self, options: &'a Options) -> Self {
+        Self::new(self.deployed, options, self.kube, self.namespace, self.nodes.clone())
+    }
+
     /// Returns at least one Node. A check that needs only one uses the first.
     pub(super) fn nodes(&self) -> Result<&[String]> {
         if self.nodes.is_empty() {

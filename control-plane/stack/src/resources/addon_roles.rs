@@ -2,6 +2,7 @@
 //! not trusted.
 
 use super::builder::Builder;
+use super::service_balancers;
 use crate::policy::{Statement, allow, allow_on_instances};
 use crate::template::Resource;
 use crate::{Error, Issuer};
@@ -44,6 +45,14 @@ pub(crate) const ADDON_ROLES: [AddonRole; 3] = [
     },
 ];
 
+/// Exists only with `load_balancer_services`.
+pub(crate) const LOAD_BALANCER_ROLE: AddonRole = AddonRole {
+    addon: "aws-load-balancer-controller",
+    id: "LoadBalancerControllerRole",
+    service_account: "aws-load-balancer-controller",
+    permissions: |stack, _| service_balancers::permissions(stack),
+};
+
 /// Adds the roles. `provider` is the IAM OIDC provider of the cluster's issuer. kube2iam uses the controller role,
 /// which is trusted until the add-ons have moved to that issuer.
 pub(super) fn add(
@@ -54,7 +63,8 @@ pub(super) fn add(
 ) -> Result<(), Error> {
     let features = stack.features;
     let kube2iam = allow(&["sts:AssumeRole"]).principal(json!({"AWS": controller_role.arn()}));
-    for role in ADDON_ROLES {
+    let optional_role = features.load_balancer_services.then_some(LOAD_BALANCER_ROLE);
+    for role in ADDON_ROLES.into_iter().chain(optional_role) {
         let mut trust = Vec::new();
         if features.active_issuer().is_none() {
             trust.push(kube2iam.clone());

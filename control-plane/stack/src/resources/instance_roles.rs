@@ -36,7 +36,13 @@ pub(super) fn add_controller(stack: &mut Builder<'_>, subnets: &[Subnet]) -> Res
     let cni = vpc_cni(stack, stack.names.controller_tags());
     let stores = [backups(stack.names, &stack.facts.account_id), other_stores(stack)].concat();
     let permissions = [node(stack), cni, secrets(stack), stores, lifecycle(stack, subnets), routes(stack), datadog];
-    add_profile(stack, "Controller", &permissions.concat())
+    let mut permissions = permissions.concat();
+
+    // The node controller deletes the bindings of target groups that no longer exist.
+    if stack.features.load_balancer_services {
+        permissions.push(allow(&["elasticloadbalancing:DescribeTargetGroups"]).on("*"));
+    }
+    add_profile(stack, "Controller", &permissions)
 }
 
 /// Returns the workers' instance profile.

@@ -2,9 +2,10 @@
 //! unrestricted.
 
 use super::builder::Builder;
+use super::service_balancers;
 use crate::error::at_most;
 use crate::ports::{Ports, RESERVED_TCP, RESERVED_UDP, unreserved};
-use crate::template::Resource;
+use crate::template::{Resource, tag_list};
 use crate::{Error, LoadBalancer};
 use ipnet::IpNet;
 use serde_json::{Value, json};
@@ -92,6 +93,14 @@ pub(super) fn add(stack: &mut Builder<'_>) -> Result<Security, Error> {
     let workers = add_group(stack, "Worker", &ingress.concat())?;
     let worker_peer_rule = add_peer_rule(stack, "Worker", &workers);
     add_group(stack, "Advertiser", &rules("Service pool", &ADVERTISER, &vpc))?;
+
+    if stack.features.load_balancer_services {
+        for (role, group) in [("pod", &pods), ("worker", &workers)] {
+            let mut tags = stack.names.tags(role);
+            tags.extend([service_balancers::target_tag(stack.names)]);
+            stack.template.set_property(group, "Tags", tag_list(tags).into());
+        }
+    }
 
     // The groups to attach to each controller's ENI.
     let mut groups = vec![controllers.reference()];

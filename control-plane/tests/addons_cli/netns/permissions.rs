@@ -8,6 +8,7 @@ use std::time::Duration;
 
 /// Service account or @group | allowed | denied. A request is `VERB RESOURCE[.GROUP][/SUBRESOURCE] [NAMESPACE [NAME]]`.
 const TABLE: &str = "\
+aws-load-balancer-controller | patch services, watch ingresses.networking.k8s.io | patch ingresses.networking.k8s.io, patch nodes
 aws-node | watch eniconfigs.crd.k8s.amazonaws.com | update nodes
 aws-node-termination-handler | create pods/eviction, patch nodes | delete nodes
 cluster-autoscaler | list resourceslices.resource.k8s.io, update nodes | update configmaps kube-system aws-auth

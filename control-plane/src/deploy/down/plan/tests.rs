@@ -29,6 +29,12 @@ fn interface(description: &str, instance: Option<&str>) -> GroupMember {
     }
 }
 
+fn service_resource(kind: ServiceResourceKind) -> ServiceResource {
+    let mut resource = ServiceResource::default();
+    resource.kind = kind;
+    resource
+}
+
 fn running() -> Observed {
     let instances = vec![GroupInstance { id: "i-controller".into(), ..GroupInstance::default() }];
     let workers = vec![GroupInstance { id: "i-worker".into(), ..GroupInstance::default() }];
@@ -43,6 +49,10 @@ fn running() -> Observed {
         node_groups: vec![Group { name: "web".into(), size: WORKERS, instances: workers, ..Group::default() }],
         groups: vec![Group { size: Size { min: 0, max: 1, desired: 1 }, instances, ..Group::default() }; 3],
         interfaces: vec![interface("aws-K8S-i-old", None)],
+        has_balancer_controller: true,
+        service_resources: [ServiceResourceKind::LoadBalancer, ServiceResourceKind::SecurityGroup]
+            .map(service_resource)
+            .into(),
         record: Record { started: true, ..Record::default() },
         ..Observed::default()
     }
@@ -64,7 +74,7 @@ fn run(start: &World, mode: Mode) -> (World, Vec<World>) {
             Action::StopWorkers => is_saved && observed.record.pause.as_ref().unwrap().agents["web"] == WORKERS,
             Action::StopControllers => is_saved && !has_workers,
             Action::DeleteStack(Layer::Issuer) => !has_cluster && !unseen.contains("public keys"),
-            Action::RemoveRoutes | Action::DeletePodInterfaces => live == 0,
+            Action::RemoveRoutes | Action::DeletePodInterfaces | Action::DeleteServiceBalancers => live == 0,
             Action::DeleteStack(Layer::Controllers) => live == 0 && observed.interfaces.is_empty(),
             Action::DeleteSecrets | Action::DeleteKey => !unseen.contains("backups"),
             Action::MarkStopping => true,
@@ -93,6 +103,7 @@ fn run(start: &World, mode: Mode) -> (World, Vec<World>) {
             Action::DeleteStack(layer) => {
                 (observed.stacks[layer as usize], observed.groups) = (Some(stack("DELETE_FAILED", &[])), Vec::new());
                 observed.node_groups.clear();
+                observed.has_balancer_controller = false;
                 stop(&observed);
                 observed.stacks[layer as usize] = None;
             }
@@ -102,6 +113,10 @@ fn run(start: &World, mode: Mode) -> (World, Vec<World>) {
                 observed.stacks[Layer::Backups as usize] = None;
             }
             Action::MarkStopping => mark_stopping(&mut observed.record, &observed.node_groups),
+            Action::DeleteServiceBalancers | Action::DeleteServiceSecurityGroups => {
+                let deleted = action.select(&observed.service_resources);
+                observed.service_resources.retain(|resource| !deleted.contains(resource));
+            }
             Action::DeleteReleases => observed.releases.clear(),
             Action::EmptyIssuerBucket => _ = unseen.remove("public keys"),
             Action::DeletePodInterfaces => observed.interfaces.clear(),
@@ -125,6 +140,7 @@ fn assert_converges(start: World, mode: Mode) {
     while let Some(world) = queue.pop() {
         let (World { observed, unseen }, stops) = run(&world, mode);
         assert_eq!(Layer::ALL.map(|layer| observed.stack(layer).is_some()), [keeps, keeps, false], "{world:?}");
+        assert_eq!(observed.service_resources, [], "{world:?}");
         let remaining = ["backups", "secrets", "key", "public keys", "routes"].map(|name| unseen.contains(name));
         assert_eq!(remaining, [keeps, keeps, keeps, keeps, false], "{world:?}");
         assert_eq!([observed.issuer.is_some(), !observed.releases.is_empty()], [keeps; 2], "{world:?}");
@@ -196,4 +212,13 @@ fn other_users_of_the_security_groups_block_the_deletion() {
 fn a_rule_that_names_a_security_group_blocks_the_deletion() {
     let observed = Observed { references: vec![GroupReference::default()], ..running() };
     assert_eq!(MODES.map(|mode| error_code(&observed, mode)), [Some(Code::SecurityGroupInUse); 3]);
+}
+
+#[test]
+fn a_protected_load_balancer_stops_the_plan() {
+    let observed = Observed { protected_balancers: vec![ServiceResource::default()], ..running() };
+
+    let error = plan(&observed, Mode::Snapshot).unwrap_err().to_string();
+
+    assert!(error.ends_with("has deletion protection"), "{error}");
 }

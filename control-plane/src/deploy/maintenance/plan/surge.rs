@@ -11,6 +11,7 @@
 //! With `max_surge`, a [`batch`] replaces several workers at once wherever that is safe.
 
 mod batch;
+mod service_targets;
 
 use super::capacity;
 use crate::code::Code;
@@ -156,7 +157,7 @@ impl Replacing<'_> {
             return Ok(Next::Save(surge));
         }
 
-        let action = self.vacate(&[*chosen], &staying).unwrap_or_else(|| Action::Terminate(id.clone()));
+        let action = self.vacate(&[*chosen], &staying)?.unwrap_or_else(|| Action::Terminate(id.clone()));
         Ok(Next::Apply(action))
     }
 
@@ -168,7 +169,11 @@ impl Replacing<'_> {
     }
 
     /// Returns the next action that must precede the termination of the `leaving` workers.
-    fn vacate(&self, leaving: &[Worker<'_>], staying: &[Worker<'_>]) -> Option<Action> {
+    fn vacate(&self, leaving: &[Worker<'_>], staying: &[Worker<'_>]) -> Result<Option<Action>, Problem> {
+        for worker in staying.iter().filter(|worker| !needs_replacement(worker, self.forced)) {
+            service_targets::check_registered(self.world, worker, leaving)?;
+        }
+
         // From the drain on, these are the workers that a scale-in should take.
         let protected = leaving.iter().filter(|worker| worker.instance.protected);
         let instances: Vec<String> = protected.map(|worker| worker.instance.id.clone()).collect();
@@ -182,7 +187,10 @@ impl Replacing<'_> {
         let taint = (self.max_surge.is_some() && !nodes.is_empty()).then_some(Action::Taint(nodes));
 
         let preparation = unprotect.into_iter().chain(taint).find(|action| !self.applied.contains(action));
-        preparation.or_else(|| self.drain(leaving.iter().filter_map(|worker| worker.node)))
+        match preparation.or_else(|| self.drain(leaving.iter().filter_map(|worker| worker.node))) {
+            Some(action) => Ok(Some(action)),
+            None => service_targets::deregister(self.world, leaving),
+        }
     }
 
     /// Starts another surge, in the hope that its worker is launched in the zone of the volumes.
@@ -275,7 +283,8 @@ impl Replacing<'_> {
         let workers = self.world.workers_of(self.node_group);
         let staying =
             workers.iter().filter(|worker| !needs_replacement(worker, self.forced)).filter_map(|worker| worker.node);
-        let drained: Vec<String> = staying.filter(|node| node.is_drained).map(|node| node.name.clone()).collect();
+        let drained: Vec<String> =
+            staying.filter(|node| node.is_drained || node.is_excluded).map(|node| node.name.clone()).collect();
         let uncordon = (!drained.is_empty()).then_some(Action::Uncordon(drained));
         if let Some(action) = self.restore_max(surge).or(uncordon) {
             return Next::Apply(action);

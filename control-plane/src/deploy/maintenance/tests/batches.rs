@@ -157,18 +157,45 @@ fn each_zone_keeps_a_worker_for_its_volumes() {
 }
 
 #[test]
-fn random_kills_spot_losses_quotas_and_resizes_keep_the_rules() {
-    for seed in 0..150 {
-        eprintln!("seed {seed}");
-        check_random_roll(&mut ChaCha8Rng::seed_from_u64(seed));
+fn a_roll_killed_at_any_step_deregisters_workers_before_it_terminates_them() {
+    for size in [fixed(1), fixed(4)] {
+        for mut model in outdated(size, "3").with_service().killed_at_every_step(roll(false)) {
+            finish(&mut model, roll(false));
+
+            assert!(model.world.nodes().all(|node| !node.is_excluded));
+            assert_settled(&model, &[(GROUP, size)]);
+        }
     }
 }
 
-fn check_random_roll(rng: &mut ChaCha8Rng) {
+#[test]
+fn no_worker_is_drained_while_the_load_balancer_controller_is_down() {
+    let mut model = outdated(fixed(3), "2").with_service();
+    model.service.as_mut().unwrap().is_controller_down = true;
+
+    assert_eq!(model.run(roll(false)).unwrap_err().code, Code::ServiceTargetPending);
+    assert!(model.fleet.drains.is_empty());
+}
+
+#[test]
+fn random_kills_spot_losses_quotas_and_resizes_keep_the_rules() {
+    for seed in 0..150 {
+        eprintln!("seed {seed}");
+        check_random_roll(&mut ChaCha8Rng::seed_from_u64(seed), false);
+        if seed % 3 == 0 {
+            check_random_roll(&mut ChaCha8Rng::seed_from_u64(seed), true);
+        }
+    }
+}
+
+fn check_random_roll(rng: &mut ChaCha8Rng, has_service: bool) {
     let desired = rng.random_range(3..10);
     let size = Size { min: 0, max: desired + rng.random_range(0..6), desired };
     let limit = rng.random_range(2..6);
     let mut model = outdated(size, &limit.to_string());
+    if has_service {
+        model = model.with_service();
+    }
     model.fleet.quota = rng.random_bool(0.3).then(|| (size.max + rng.random_range(1..3)) as usize);
 
     // The autoscaler's changes cannot always be told from the roll's own, so each widens the range of the final size.

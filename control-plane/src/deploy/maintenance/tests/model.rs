@@ -4,6 +4,7 @@
 
 mod balancer;
 mod fleet;
+mod service;
 
 use crate::deploy::maintenance::Task;
 use crate::deploy::maintenance::step::{Action, Removal, Step};
@@ -30,6 +31,7 @@ pub(super) struct Model {
     pub(super) terminated: Vec<String>,
     pub(super) fleet: Fleet,
     pub(super) balancer: Option<Balancer>,
+    pub(super) service: Option<service::Service>,
     nodes: Vec<Node>,
     etcd: EtcdState,
     paused_at: i64,
@@ -62,6 +64,7 @@ impl Model {
             booting_workers: BTreeSet::new(),
             targets: None,
             api_targets: None,
+            service_targets: Ok(Vec::new()),
             nodes: Ok(Vec::new()),
             target_version: "1.35.0".into(),
         };
@@ -72,6 +75,7 @@ impl Model {
             terminated: vec![],
             fleet: Fleet::default(),
             balancer: None,
+            service: None,
             nodes: vec![],
             etcd: EtcdState::Serving,
             paused_at: 0,
@@ -175,11 +179,13 @@ impl Model {
             Action::Uncordon(names) => {
                 for node in self.nodes.iter_mut().filter(|node| names.contains(&node.name)) {
                     (node.is_drained, node.is_cordoned) = (false, false);
+                    node.is_excluded = false;
                 }
             }
             Action::Taint(names) => {
                 self.nodes.iter_mut().for_each(|node| node.is_tainted |= names.contains(&node.name));
             }
+            Action::Exclude(names) => self.exclude(names),
             Action::DeleteNodes(names) => {
                 assert!(
                     self.nodes.iter().all(|node| !node.is_ready || !names.contains(&node.name)),
@@ -231,6 +237,7 @@ impl Model {
         (0..self.world.controllers.len()).for_each(|index| self.scale_controller(index));
         self.publish();
         self.publish_api_targets();
+        self.publish_service_targets();
     }
 
     fn scale_controller(&mut self, index: usize) {

@@ -99,7 +99,7 @@ impl Replacing<'_> {
             return Ok(Next::Save(updated));
         }
 
-        let action = self.vacate(&leaving, &staying).unwrap_or_else(|| Action::Terminate(first.instance.id.clone()));
+        let action = self.vacate(&leaving, &staying)?.unwrap_or_else(|| Action::Terminate(first.instance.id.clone()));
         Ok(Next::Apply(action))
     }
 

@@ -95,6 +95,7 @@ impl Model {
             }
             Action::Terminate(id) if self.fleet.since.contains_key(id) => {
                 self.assert_replaceable(id);
+                self.assert_deregistered(id);
                 assert!(self.nodes.iter().all(|node| node.name != *id || node.is_drained), "{id} was not drained");
                 let group = self.group_with(id);
                 assert!(group.size.desired > group.size.min, "{id} cannot be terminated with a decrement");

@@ -21,6 +21,7 @@ pass  volume
 pass  web-identity
 skip  network-policy: `network_policy` is off
 pass  undo
+skip  load-balancer-service: `load_balancer_services` is off
 pass  cleanup
 ";
 
