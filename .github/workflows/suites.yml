@@ -38,6 +38,7 @@ jobs:
           - lifecycle
           - restore
           - serving
+          - services
           - addons
           - recovery
           - kernel

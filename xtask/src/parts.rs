@@ -92,6 +92,7 @@ pub(crate) enum Part {
     OldGlibc,
     Images,
     AwsIamAuthenticator,
+    AwsLoadBalancerController,
     Helm,
     SealedSecrets,
     KubeProxy,
@@ -195,10 +196,6 @@ pub(crate) fn install(workspace: &Workspace, part: Part) -> Result<Installed> {
             usage,
         })
     };
-    let packaged = |binary: &str, package: &str, version_flag: &str, usage: &'static str| {
-        debian::install(binary, || true, &[package])?;
-        on_path(binary, &[version_flag], usage)
-    };
     match part {
         Part::Protoc => {
             debian::install("protoc", has_well_known_types, &["protobuf-compiler", "libprotobuf-dev"])?;
@@ -245,6 +242,10 @@ pub(crate) fn install(workspace: &Workspace, part: Part) -> Result<Installed> {
         Part::PodIdentityWebhook => {
             built("pod-identity-webhook", "github.com/aws/amazon-eks-pod-identity-webhook", "called by tests, in a Pod")
         }
+        Part::AwsLoadBalancerController => {
+            let package = "sigs.k8s.io/aws-load-balancer-controller/v3";
+            built("aws-load-balancer-controller", package, "called by tests, in a Pod")
+        }
         Part::Coredns => built("coredns", "github.com/coredns/coredns", "called by tests, in a Pod"),
         Part::MetricsServer => {
             built("metrics-server", "sigs.k8s.io/metrics-server/cmd/metrics-server", "called by tests, in a Pod")
@@ -285,6 +286,11 @@ pub(crate) fn install(workspace: &Workspace, part: Part) -> Result<Installed> {
         Part::Syft => packaging::install_syft(workspace),
         Part::QemuUser => packaging::install_qemu_user(),
     }
+}
+
+fn packaged(binary: &str, package: &str, version_flag: &str, usage: &'static str) -> Result<Installed> {
+    debian::install(binary, || true, &[package])?;
+    on_path(binary, &[version_flag], usage)
 }
 
 /// Whether `protoc` finds Protobuf's well-known types, which Debian ships in a separate package.

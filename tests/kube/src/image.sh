@@ -13,6 +13,13 @@ chmod 755 "layer$binary"
 case $name in
 coredns) setcap cap_net_bind_service=+ep "layer$binary" ;;
 kube-proxy) cp --parents --recursive --dereference /usr/sbin/ip*tables* /usr/lib/*/xtables /etc/protocols layer ;;
+# Stands in for agnhost, as far as `control-plane verify` serves and fetches a Pod's name.
+curl)
+    install -D /bin/busybox layer/usr/sbin/sh
+    printf '%s\n' '#!/usr/sbin/sh' 'hostname >/dev/shm/index.html' "exec httpd -f -h /dev/shm -p \$3" >layer/agnhost
+    chmod 755 layer/agnhost
+    for applet in date hostname httpd sleep; do ln -s sh "layer/usr/sbin/$applet"; done
+    ;;
 esac
 ldd "layer$binary" /usr/sbin/iptables /usr/lib/*/xtables/libxt_statistic.so | grep -o '/[^ ]* (' | cut -d ' ' -f 1 |
     sort --unique | xargs cp --parents --target-directory layer

@@ -163,6 +163,7 @@ const NEEDS: &[(Need, &[Tests])] = &[
     (Need::Part(Part::Vm), &[("e2d-tests-stack::netns", "kernel::")]),
     (Need::Part(Part::Dnsmasq), &[STOCK]),
     (Need::Part(Part::PodIdentityWebhook), &[SERVING, ("control-plane::nodes", "pod_identity::")]),
+    (Need::Part(Part::AwsLoadBalancerController), &[("e2d-tests-stack::netns", "serving::services::")]),
     (Need::Part(Part::KubeProxy), &[PODS, WORKLOADS, SERVING]),
     (Need::Part(Part::Coredns), &[PODS, NODES, WORKLOADS, SERVING]),
     (Need::Part(Part::MetricsServer), &[WORKLOADS]),

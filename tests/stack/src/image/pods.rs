@@ -1,7 +1,8 @@
 //! What a machine in an enforced VPC needs to run the add-ons: images built from binaries, a routed Pod network, and
 //! the emulator's STS under its real name.
 
-use anyhow::Result;
+use crate::Account;
+use anyhow::{Context as _, Result};
 use camino::Utf8PathBuf;
 use e2d_testkit::Parts;
 use e2d_tests_cloud::{Cloud, Host};
@@ -22,12 +23,36 @@ const DISABLED: [&str; 9] = [
     "node-termination-handler",
 ];
 
-fn images(host: &Host) -> &'static [&'static str] {
-    if String::from_utf8_lossy(&host.user_data).contains("control-plane-join") {
-        &WORKER_IMAGES
-    } else {
-        &CONTROLLER_IMAGES
+/// Controllers get this image if the account's directory has a file of this name.
+const LOAD_BALANCER_IMAGE: &str = "aws-load-balancer-controller";
+
+impl Account {
+    /// After [`Account::use_local_parts`], turns on `load_balancer_services` with the local image.
+    pub fn use_load_balancer_controller(&self) -> Result<()> {
+        fs_err::write(self.path().join(LOAD_BALANCER_IMAGE), "")?;
+
+        // The SDK's web identity provider reads only the variable for STS.
+        let [aws, metadata] = Host::environment();
+        let sts = ("AWS_ENDPOINT_URL_STS", aws.1.clone());
+        let variables = [aws, metadata, sts].map(|(name, value)| json!({"name": name, "value": value}));
+        let pod = json!({"containers": [{"name": "controller", "env": variables}]});
+        let object = format!("Deployment kube-system/{LOAD_BALANCER_IMAGE}");
+        let patch = json!({"object": object, "merge": {"spec": {"template": {"spec": pod}}}});
+
+        let mut addons = addons();
+        addons["images"][LOAD_BALANCER_IMAGE] = format!("localhost/{LOAD_BALANCER_IMAGE}:test").into();
+        addons["patches"].as_array_mut().context("no patches")?.push(patch);
+        self.set_cluster_fields(&json!({"load_balancer_services": true, "addons": addons}))
     }
+}
+
+fn images(host: &Host) -> Vec<&'static str> {
+    if String::from_utf8_lossy(&host.user_data).contains("control-plane-join") {
+        return WORKER_IMAGES.into();
+    }
+
+    let optional = Some(LOAD_BALANCER_IMAGE).filter(|name| host.disk.with_file_name(name).exists());
+    CONTROLLER_IMAGES.into_iter().chain(optional).collect()
 }
 
 /// Returns the bind mounts of the binaries that become images.
@@ -43,7 +68,7 @@ pub(super) fn files(host: &Host) -> Result<Vec<(&'static str, String)>> {
     let ipam = json!({"type": "host-local", "subnet": subnet, "routes": [{"dst": "0.0.0.0/0"}]});
     let network = json!({"cniVersion": "0.4.0", "name": "pods", "plugins": [{"type": "ptp", "ipam": ipam}]});
     let import = |name| format!("ExecStartPre=sh -c 'sh /usr/local/lib/image.sh {name} </opt/images/{name}'\n");
-    let imports: Vec<_> = images(host).iter().map(import).collect();
+    let imports: Vec<_> = images(host).into_iter().map(import).collect();
     Ok(vec![
         ("etc/ssl/certs/test-cloud.pem", fs_err::read_to_string(ca)?),
         ("etc/cni/net.d/10-pods.conflist", network.to_string()),

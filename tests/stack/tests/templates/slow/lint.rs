@@ -40,6 +40,7 @@ fn cfn_lint_accepts_workers_ingress_and_the_issuer() {
             features.domain_zones = ["*.example.com", "example.org"].map(|domain| (domain.into(), "Z1".into())).into();
             features.issuer =
                 Some(Issuer { host: "d111111abcdef8.cloudfront.net".into(), phase: IssuerPhase::Signing });
+            features.load_balancer_services = true;
             features.held_versions.insert("web".into(), "2".into());
             (features.is_paused, features.session_manager) = (true, true);
         });

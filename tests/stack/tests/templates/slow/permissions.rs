@@ -1,5 +1,6 @@
 //! What each role may and may not do, according to the IAM simulator.
 
+mod load_balancers;
 mod node_group;
 
 use crate::project::{FACTS, Project, launch_data, properties};

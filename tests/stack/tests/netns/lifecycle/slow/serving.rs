@@ -1,8 +1,8 @@
 //! Takes the cluster that `init` describes from a new account to HTTP traffic, through an upgrade, and down again.
 
 mod api_load_balancer;
-
 mod company;
+mod services;
 
 use super::{BASELINE, Steps};
 use anyhow::{Context as _, Result, ensure};
@@ -146,38 +146,46 @@ fn an_editor_cannot_reach_the_host(account: &Account) -> Result<()> {
     Ok(())
 }
 
+/// Requests `url` while `operation` runs, and fails if one request does.
+fn serving_throughout<T>(account: &Account, url: &str, operation: impl FnOnce() -> Result<T>) -> Result<T> {
+    let is_done = AtomicBool::new(false);
+    let (outcome, responses) = std::thread::scope(|scope| {
+        let client = scope.spawn(|| {
+            let mut responses = Vec::new();
+            while !is_done.load(Ordering::Relaxed) {
+                responses.push(get(account, &[url]).unwrap_or_else(|error| error.to_string()));
+                std::thread::sleep(REQUEST_INTERVAL);
+            }
+            responses
+        });
+        let outcome = operation();
+        is_done.store(true, Ordering::Relaxed);
+        (outcome, client.join().unwrap())
+    });
+    let outcome = outcome?;
+
+    let failures: Vec<_> = responses.iter().filter(|response| *response != GREETING).collect();
+    ensure!(failures.is_empty(), "{} of {} requests failed: {failures:#?}", failures.len(), responses.len());
+    println!("all {} requests succeeded", responses.len());
+    Ok(outcome)
+}
+
 fn upgrade(account: &Account) -> Result<()> {
     let baseline = account.under_load(|| {
         std::thread::sleep(BASELINE);
         Ok(())
     })?;
     println!("baseline: {} writes, longest write gap {:.2?}", baseline.acknowledged, baseline.longest_gap);
-    let (url, version, is_done) = (url(account)?, account.upgrade_kubernetes()?, AtomicBool::new(false));
-    let (writes, responses) = std::thread::scope(|scope| {
-        let client = scope.spawn(|| {
-            let mut responses = Vec::new();
-            while !is_done.load(Ordering::Relaxed) {
-                responses.push(get(account, &[&url]).unwrap_or_else(|error| error.to_string()));
-                std::thread::sleep(REQUEST_INTERVAL);
-            }
-            responses
-        });
-        let writes = account.under_load(|| {
+
+    let version = account.upgrade_kubernetes()?;
+    let writes = serving_throughout(account, &url(account)?, || {
+        account.under_load(|| {
             account.succeed(UP)?;
             account.succeed(&["roll", "--yes", "--soak", "2s"]).map(drop)
-        });
-        is_done.store(true, Ordering::Relaxed);
-        (writes, client.join().unwrap())
-    });
-    let writes = writes?;
-    println!(
-        "upgrade: {} requests, {} writes, longest write gap {:.2?} (target: 1s)",
-        responses.len(),
-        writes.acknowledged,
-        writes.longest_gap
-    );
-    let failures: Vec<_> = responses.iter().filter(|response| *response != GREETING).collect();
-    ensure!(failures.is_empty(), "{} of {} requests failed: {failures:#?}", failures.len(), responses.len());
+        })
+    })?;
+    println!("upgrade: {} writes, longest write gap {:.2?} (target: 1s)", writes.acknowledged, writes.longest_gap);
+
     let versions =
         account.kubectl(&["get", "nodes", "--output=jsonpath={.items[*].status.nodeInfo.kubeletVersion}"])?;
     ensure!(versions.split(' ').eq([format!("v{version}").as_str(); 4]), "the kubelets run {versions}");
