@@ -94,7 +94,8 @@ fn lost_lineage_object_is_rebuilt_from_snapshots() -> Result<()> {
 fn deleted_store_is_repopulated() -> Result<()> {
     let (mut cluster, _) = Setup::new("store_gone", 1).snapshot_interval("1h").bootstrap()?;
     let store = cluster.dir().join("store");
-    fs_err::remove_dir_all(&store)?;
+    // A recursive deletion would race with the daemon's writes.
+    fs_err::rename(&store, store.with_extension("deleted"))?;
     let commands = blocks(STORE_UNAVAILABLE);
     let [inspect, save] = commands[..] else { bail!("{commands:?}") };
     cluster.wait_status_contains("does not exist")?;

@@ -61,9 +61,9 @@ fn three_nodes_under_every_fault() -> Result<()> {
     let old_disk = cluster.dir().join("kept");
     cluster.power_off(3)?;
     copy(cluster.data_dir(3), &old_disk)?;
+    let quarantined = cluster.quarantined(3)?.len();
     cluster.start(3)?;
     cluster.wait_healthy("after the disk was copied")?;
-    let quarantined = cluster.quarantined(3)?.len();
     restore_after_losing_every_disk(&mut cluster, &before)?;
     ensure!(cluster.header()?.0 != id, "the new epoch kept the old cluster ID");
 
