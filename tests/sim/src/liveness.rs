@@ -18,6 +18,9 @@ pub(crate) fn follow_duty(sim: &mut Sim, h: usize) {
         duty.answers &= sim.setup.mutant != Some(Mutant::MembersNeverAnswer);
         duty.answers &= !has_lost_name || sim.setup.mutant != Some(Mutant::DeletedPodNeverAnswers);
         duty.extends &= sim.setup.mutant != Some(Mutant::ShutdownIgnoresChallenge);
+        if sim.setup.mutant == Some(Mutant::ChallengeNeverWithdrawn) {
+            duty.reached.clear();
+        }
     }
     if duty != process.duty {
         process.duty = duty;

@@ -148,11 +148,13 @@ pub enum Mutant {
     CopyNeverRegisters,
     /// A cluster writes backups before it knows that it is not a copy.
     CopyWritesBackups,
+    /// The answer of a force-deleted Pod still counts after gossip has reached that Pod.
+    ChallengeNeverWithdrawn,
 }
 
 impl Mutant {
     /// Every mutant, with the scenario that exposes it.
-    pub const ALL: [(Self, Scenario); 65] = [
+    pub const ALL: [(Self, Scenario); 66] = [
         (Self::UnconditionalWrite, Scenario::TwoHalves),
         (Self::RestoreWhenUnreachable, Scenario::PartitionedSpares),
         (Self::ConstantToken, Scenario::Straggler),
@@ -218,6 +220,7 @@ impl Mutant {
         (Self::RetiredIdSkipsChallenge, Scenario::ForceDeletedPods),
         (Self::CopyNeverRegisters, Scenario::ClonedPods),
         (Self::CopyWritesBackups, Scenario::ClonedPods),
+        (Self::ChallengeNeverWithdrawn, Scenario::ForceDeletedPods),
     ];
 
     /// Adjusts a setup to the scenario that exposes this mutant.

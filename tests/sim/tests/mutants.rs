@@ -114,6 +114,7 @@ caught! {
     catches_restore_after_copies_retired_their_ids: RetiredIdSkipsChallenge breaks S1, seed 4;
     catches_copy_that_the_store_never_shows: CopyNeverRegisters breaks S11, seed 0;
     catches_backups_of_an_unchecked_copy: CopyWritesBackups breaks S31, seed 0;
+    catches_successors_waiting_for_pods_that_they_saw_stop: ChallengeNeverWithdrawn breaks S13, seed 0;
 }
 
 #[test]

@@ -37,10 +37,10 @@ fn terminations_during_another_fault_keep_quorum() {
 /// A single member and its copy lose sight of each other (252). A copy commits to the same bootstrap (1063), or
 /// restore (3914). A copy under another name makes a running member look stopped (3584). A disk is rolled back to
 /// before its first start (5154). A force-deleted learner has not published its name (9265). An old image starts
-/// while the lineage object is lost (2608).
+/// while the lineage object is lost (2608). Only gossip has shown the start of a member that is then rolled back (9892).
 #[test]
 fn regression_seeds_with_names_pass() {
-    for seed in [252, 1063, 2608, 3584, 3914, 5154, 9265] {
+    for seed in [252, 1063, 2608, 3584, 3914, 5154, 9265, 9892] {
         let setup = Scenario::Pods.configure(Setup::new(seed, None));
 
         let end = run_setup(setup, false).verdict;

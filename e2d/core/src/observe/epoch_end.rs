@@ -39,7 +39,7 @@ pub struct Challenge {
     pub by: NodeId,
     /// The nodes that should answer.
     pub suspects: BTreeSet<NodeId>,
-    /// The nodes that have answered. An answer is never withdrawn.
+    /// The nodes that have answered. An answer does not expire.
     pub answered: BTreeSet<NodeId>,
     /// How often a suspect that is still storing its last writes has restarted the timeout.
     pub extensions: u64,
@@ -58,6 +58,17 @@ impl LivenessRecord {
     /// Returns whether `node` last ran under the kernel with this boot ID.
     pub(crate) fn ran_under(&self, node: NodeId, kernel_boot: Option<Fingerprint>) -> bool {
         kernel_boot.is_some() && self.kernel_boots.get(&node).copied() == kernel_boot
+    }
+
+    /// Removes `members` and their answers from a node's challenge.
+    pub(crate) fn withdraw(&mut self, challenger: NodeId, members: &BTreeSet<NodeId>) {
+        let Some(challenge) = self.challenges.iter_mut().find(|challenge| challenge.by == challenger) else { return };
+        challenge.suspects.retain(|node| !members.contains(node));
+        challenge.answered.retain(|node| !members.contains(node));
+
+        if challenge.suspects.is_empty() {
+            self.challenges.retain(|challenge| challenge.by != challenger);
+        }
     }
 
     #[must_use]

@@ -17,7 +17,7 @@ use crate::protocol::query::{health, nonces, store};
 use crate::protocol::step::{retire, stagger, startup};
 use crate::state::bootstrap_vote::BootstrapVote;
 use crate::state::lineage::{ClaimKind, InitialMember, Lineage, LineageState, StoredMember};
-use crate::state::local_state::{Membership, Phase, State};
+use crate::state::local_state::{Membership, PeerPosition, Phase, SavedClusterState, State};
 use crate::state::node_state::{EtcdState, KvHash};
 use std::time::Duration;
 
@@ -170,6 +170,10 @@ fn advance(world: &World, lineage: &Lineage, initial_member: &InitialMember) -> 
         return retire(world, format!("initial member {member} was removed from the cluster before it started"));
     }
 
+    if let Some(saved) = with_unrecorded_start(world, lineage) {
+        return Verdict::Act(Action::Recall(Box::new(saved)));
+    }
+
     match world.runs() {
         Some(Gate::Open) => became_member(world),
         Some(Gate::Gated) if is_live => open::consider(world, lineage),
@@ -180,6 +184,31 @@ fn advance(world: &World, lineage: &Lineage, initial_member: &InitialMember) -> 
         None if is_live => start(world, lineage, initial_member, Gate::Open),
         None => start(world, lineage, initial_member, Gate::Gated),
     }
+}
+
+/// Returns the cluster state with an initial member's start that only gossip has shown, if there is one (S11).
+///
+/// This node records no startup check until it has confirmed the sender's name, but other replies can let that member
+/// start. If their disks are lost, this node is the only witness of a rollback.
+fn with_unrecorded_start(world: &World, lineage: &Lineage) -> Option<SavedClusterState> {
+    if !world.advertises_name() {
+        return None;
+    }
+
+    for initial_member in &lineage.claim.founders {
+        let Some(peer) = world.peers.get(&initial_member.node) else { continue };
+        let Some(reported) = &peer.word else { continue };
+
+        let has_started = reported.is_committed_to(lineage.claim.nonce) && reported.etcd != EtcdState::Stopped;
+        let recorded_start = world.recall.heard.get(&initial_member.node).map_or(0, |position| position.start);
+        if has_started && reported.start > recorded_start {
+            let position = PeerPosition { start: reported.start, boot: Some(peer.boot), ..PeerPosition::default() };
+            let mut saved = world.recall.clone();
+            saved.record_position(initial_member.node, position);
+            return Some(saved);
+        }
+    }
+    None
 }
 
 fn restore(world: &World, lineage: &Lineage, initial_member: &InitialMember) -> Verdict {

@@ -150,10 +150,19 @@ impl World {
 
     /// Extends an open challenge if the backups of the challenged epoch have grown since the last poll.
     fn note_backup_growth(&mut self, view: &StoreView) {
+        let has_quorum = challenge::has_quorum(self);
         let (Some(seen), Some(before), Some((lineage, _))) = (&mut self.epoch_end.liveness, &self.store, &view.lineage)
         else {
             return;
         };
+
+        // A quorum in this network explains the backups. If it is lost, the challenge starts again.
+        if has_quorum {
+            seen.is_writing = false;
+            seen.written_at = None;
+            seen.open_since = None;
+        }
+
         let Some(since) = seen.open_since.filter(|_| lineage.state == LineageState::Live) else { return };
         if challenge::backed_up(view, lineage) > challenge::backed_up(&before.value, lineage) {
             // One late upload, or one that a cached listing hid, only restarts the timeout.

@@ -46,6 +46,8 @@ pub struct Duty {
     pub extends: bool,
     /// The members to challenge.
     pub suspects: BTreeSet<NodeId>,
+    /// The members to withdraw from this node's challenge, because gossip has since reached them.
+    pub reached: BTreeSet<NodeId>,
     /// The last revision in the epoch's backups, if there are suspects.
     pub backed_up: Revision,
     /// How often to poll the liveness record.
@@ -65,6 +67,7 @@ pub struct Duty {
 /// * A member of the current epoch *answers* challenges that name it, to show that it still runs. While it shuts down,
 ///   it extends them instead.
 /// * A node that sees no quorum *challenges* the unreachable members whose only proof of loss is such a new machine.
+///   It withdraws the challenge of a member that turns out to run in its own network.
 ///
 /// Returns `None` if this node need not poll: it has neither role, is a fenced copy, has no backup store or node ID, or
 /// knows no epoch that is live or pausing.
@@ -86,7 +89,8 @@ pub fn duty(world: &World) -> Option<Duty> {
     let replaced_members = if world.stopping { Vec::new() } else { challenge::suspects(world, lineage) };
     let suspects: BTreeSet<NodeId> = replaced_members.iter().filter_map(|member| member.node).collect();
     let is_challenger = !suspects.is_empty();
-    if !is_member && !is_challenger {
+    let reached = challenge::reached_suspects(world, lineage);
+    if !is_member && !is_challenger && reached.is_empty() {
         return None;
     }
 
@@ -121,6 +125,7 @@ pub fn duty(world: &World) -> Option<Duty> {
         answers: is_member && !world.stopping,
         extends: is_member && world.stopping,
         suspects,
+        reached,
         backed_up,
         every: poll_interval,
         kernel_boot,
@@ -178,6 +183,8 @@ impl Duty {
             // A replacement on the same machine would skip the challenge.
             record.kernel_boots.remove(&self.node);
         }
+
+        record.withdraw(self.node, &self.reached);
 
         // A suspect cannot be running elsewhere if it recorded a graceful shutdown, or if it last ran on the very
         // machine (same kernel boot) that now hosts its replacement.

@@ -15,7 +15,7 @@ use e2d_core::protocol::liveness::{self, LivenessRecord, TIMEOUT};
 use e2d_core::state::epoch_end::AfterPause;
 use e2d_core::state::lineage::{Lineage, LineageState, Pinned};
 use e2d_core::state::local_state::Phase;
-use e2d_core::state::node_state::NodeState;
+use e2d_core::state::node_state::{EtcdState, NodeState};
 use std::time::Duration;
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -311,4 +311,45 @@ fn a_replacement_node_issues_no_challenge_while_the_cluster_serves() {
     challenger.world.peers.clear();
     add_peer(&mut challenger.world, 2, member_state(&live_lineage(3), 2), SECOND);
     assert_eq!(liveness::duty(&challenger.world), None);
+}
+
+#[test]
+fn the_answer_of_a_named_member_is_withdrawn_once_gossip_reaches_its_etcd() {
+    for (has_name, runs_etcd, expected) in [(true, true, PENDING), (true, false, ALIVE), (false, true, ALIVE)] {
+        let mut challenger = Challenger::new(&live_lineage(3));
+        challenger.run(1);
+        challenger.answer();
+        challenger.run(60);
+        assert_eq!(challenger.waits(), ALIVE);
+
+        let mut state = member_state(&live_lineage(3), 2);
+        if !runs_etcd {
+            state.etcd = EtcdState::Stopped;
+        }
+        challenger.world.local_details_mut().advertises_name = has_name;
+        add_peer(&mut challenger.world, 8, state, SECOND * 30);
+        challenger.run(1);
+        challenger.world.peers.remove(&node(2));
+        challenger.run(1);
+
+        assert_eq!(challenger.waits(), expected, "has_name: {has_name}, runs_etcd: {runs_etcd}");
+    }
+}
+
+#[test]
+fn deltas_of_a_quorum_in_this_network_do_not_block_a_later_restore() {
+    let mut challenger = Challenger::new(&live_lineage(3));
+    challenger.run(1);
+
+    add_peer(&mut challenger.world, 8, member_state(&live_lineage(3), 2), SECOND * 30);
+    for revision in 21..25 {
+        challenger.run(10);
+        challenger.see_delta(revision);
+    }
+    challenger.world.peers.remove(&node(2));
+
+    challenger.run(TIMEOUT.as_secs());
+    assert_eq!(challenger.waits(), PENDING);
+    challenger.run(1);
+    assert_eq!(challenger.waits(), None);
 }

@@ -165,7 +165,15 @@ impl Scenario {
 
     /// Returns whether the cluster must heal without an operator.
     pub(crate) fn is_unattended(self) -> bool {
-        matches!(self, Self::Ec2 | Self::Divergence | Self::Upgrade | Self::DeletedPods | Self::ClonedPods)
+        matches!(
+            self,
+            Self::Ec2
+                | Self::Divergence
+                | Self::Upgrade
+                | Self::DeletedPods
+                | Self::ForceDeletedPods
+                | Self::ClonedPods
+        )
     }
 
     /// Returns whether the spares boot only after bootstrap, so that the first hosts are known to be the members.

@@ -7,6 +7,8 @@ use crate::decision::reason::Reason;
 use crate::decision::safety;
 use crate::observe::{LivenessSeen, StoreView, World};
 use crate::state::lineage::{Lineage, LineageState, StoredMember};
+use crate::state::node_state::EtcdState;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// How long a challenge must stay unanswered. With the polls before and after it, a restore waits at most 20 s.
@@ -23,6 +25,25 @@ pub(crate) fn suspects<'a>(world: &World, lineage: &'a Lineage) -> Vec<&'a Store
     let is_suspect =
         |member: &&StoredMember| !is_reachable(world, member) && safety::is_gone_by_address_only(world, member);
     lineage.members.iter().filter(is_suspect).collect()
+}
+
+/// Returns the members that this node has challenged, but that run etcd in its own network, as force-deleted Pods do.
+/// Their answers do not show that this node is in a copy of the network.
+///
+/// Without names, a member that is reachable beside its successor is a moved disk, which may be a copy itself.
+pub(crate) fn reached_suspects(world: &World, lineage: &Lineage) -> BTreeSet<NodeId> {
+    let Some(me) = world.node().filter(|_| world.advertises_name()) else { return BTreeSet::new() };
+    let own_challenge = world.epoch_end.liveness.as_ref().and_then(|seen| seen.record.challenge_by(me));
+
+    // A poll that failed may have written its challenge all the same.
+    let has_poll_failed = world.epoch_end.liveness_error.is_some();
+
+    world
+        .peer_states()
+        .filter(|(_, state)| state.is_committed_to(lineage.claim.nonce) && state.etcd != EtcdState::Stopped)
+        .map(|(node, _)| node)
+        .filter(|node| has_poll_failed || own_challenge.is_some_and(|challenge| challenge.suspects.contains(node)))
+        .collect()
 }
 
 /// Checks that no *suspect* is still running in another network. A suspect is an unreachable member whose only proof of
@@ -161,7 +182,7 @@ fn last_poll<'a>(world: &'a World, lineage: &Lineage) -> Option<&'a LivenessSeen
     world.epoch_end.liveness.as_ref().filter(|seen| seen.cluster == lineage.cluster_id())
 }
 
-fn has_quorum(world: &World) -> bool {
+pub(crate) fn has_quorum(world: &World) -> bool {
     world.serves() || world.peer_states().any(|(_, peer_state)| peer_state.serves())
 }
 
