@@ -1,5 +1,6 @@
 //! Runs one seed: the safety phase with faults, then the liveness phase without.
 
+use crate::faults::scenarios::Scenario;
 use crate::faults::{Fault, operator};
 use crate::invariants::self_healing::{self, Verdict};
 use crate::mutants::Mutant;
@@ -63,6 +64,10 @@ pub fn run_setup(setup: Setup, traced: bool) -> Outcome {
         // Restart any e2d that has exited, as an init system would.
         (0..sim.hosts.len()).for_each(|h| sim.boot(h));
         let mut is_slow = operator::accept_loss(&mut sim);
+        if scenario == Scenario::ForceDeletedPods {
+            // Its only manual step: a copy that the store has fenced stays fenced for the life of its process.
+            operator::restart_fenced_copies(&mut sim);
+        }
         if !scenario.is_unattended() {
             operator::operate(&mut sim, step);
             is_slow |= operator::quarantine(&mut sim, step);

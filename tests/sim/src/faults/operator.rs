@@ -103,7 +103,7 @@ pub(crate) fn operate(sim: &mut Sim, step: usize) {
 
 /// Restarts each fenced process on its volume, which is harder on the cluster than the advice.
 /// A restart alone must never have fenced one.
-fn restart_fenced_copies(sim: &mut Sim) {
+pub(crate) fn restart_fenced_copies(sim: &mut Sim) {
     for h in 0..sim.hosts.len() {
         if !sim.hosts[h].is_fenced_copy() {
             continue;
