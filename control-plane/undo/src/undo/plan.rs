@@ -31,6 +31,8 @@ use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::ops::Range;
 
 const SLICE_CONTROLLERS: [&str; 2] = ["endpointslice-controller.k8s.io", "endpointslicemirroring-controller.k8s.io"];
+/// The AWS Load Balancer Controller puts one of these on each `TargetGroupBinding` that it maintains.
+const BINDING_LABELS: [&str; 3] = ["service.k8s.aws/stack-name", "ingress.k8s.aws/stack-name", "ingress.k8s.aws/stack"];
 
 #[derive(Debug, Default)]
 pub(super) struct World {
@@ -319,7 +321,10 @@ impl World {
                 let service = self.past.get(&Name { resource: "services".into(), ..name.clone() });
                 service.is_some_and(|service| matches!(service.details, Details::Service { has_selector: true, .. }))
             }
-            _ => crate::change::is_target_binding(name),
+            _ => {
+                crate::change::is_target_binding(name)
+                    && BINDING_LABELS.iter().any(|label| object.labels.contains_key(*label))
+            }
         }
     }
 

@@ -287,6 +287,20 @@ fn an_endpoint_slice_without_an_owner_is_restored_only_if_it_is_a_users() {
 }
 
 #[test]
+fn a_target_group_binding_is_left_to_its_controller_only_if_it_has_its_label() {
+    for (label, is_skipped) in [("service.k8s.aws/stack-name", true), ("app", false)] {
+        let (binding, mut past) = object("elbv2.k8s.aws/targetgroupbindings/shop/k8s-web", &[]);
+        past.labels.insert(label.into(), "web".into());
+        let mut world = shop("namespaces/shop");
+        world.past.insert(binding.clone(), past);
+
+        let verdict = &plan(&world).verdicts[&binding];
+
+        assert_eq!(matches!(verdict, Verdict::Skip(_)), is_skipped, "{label}: {verdict:?}");
+    }
+}
+
+#[test]
 fn a_restored_service_warns_of_a_new_address_only_if_it_had_a_load_balancer() {
     for (finalizers, expected) in [(vec!["service.k8s.aws/resources".into()], true), (Vec::new(), false)] {
         let (name, service) = object("services/specs/shop/web", &[]);
