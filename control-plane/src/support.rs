@@ -1,6 +1,7 @@
 //! Helpers that know nothing about controllers or stacks.
 
 pub(crate) mod child_log;
+pub(crate) mod concurrent;
 pub(crate) mod e2d_api;
 pub(crate) mod input;
 pub(crate) mod kube_client;

@@ -5,6 +5,7 @@ use crate::code::Code;
 use crate::deploy::deployed::Deployed;
 use crate::deploy::discovery::Network;
 use crate::deploy::maintenance::World;
+use crate::support::concurrent;
 use addons::ADDON_LABEL;
 use anyhow::{Context as _, Result, ensure};
 use control_plane_stack::Outputs;
@@ -49,17 +50,18 @@ pub(super) async fn routes(Deployed { target, outputs, .. }: &Deployed, world: &
 /// Checks the path of `kubectl logs`: security groups, kubelet serving certificates and authorization.
 pub(super) async fn kubelets(client: &Client, world: &World) -> Result<()> {
     ensure!(world.nodes().any(|node| node.is_ready), Skipped("no Node is Ready"));
-    for node in world.nodes().filter(|node| node.is_ready) {
-        let request = http::Request::get(format!("/api/v1/nodes/{}/proxy/healthz", node.name)).body(Vec::new())?;
-        client.request_text(request).await.with_context(|| {
-            Code::ClusterCheckFailed
-                .error(format!("the API server cannot reach the kubelet of Node {}", node.name))
-                .hint(
-                    "check `kubectl get csr`, and that the Node's security group allows TCP 10250 from the controllers",
-                )
-        })?;
-    }
-    Ok(())
+
+    let ready = world.nodes().filter(|node| node.is_ready);
+    concurrent::try_all(ready.map(|node| probe_kubelet(client, &node.name))).await.map(drop)
+}
+
+async fn probe_kubelet(client: &Client, node: &str) -> Result<String> {
+    let request = http::Request::get(format!("/api/v1/nodes/{node}/proxy/healthz")).body(Vec::new())?;
+    client.request_text(request).await.with_context(|| {
+        Code::ClusterCheckFailed
+            .error(format!("the API server cannot reach the kubelet of Node {node}"))
+            .hint("check `kubectl get csr`, and that the Node's security group allows TCP 10250 from the controllers")
+    })
 }
 
 pub(super) async fn addons(client: &Client) -> Result<()> {

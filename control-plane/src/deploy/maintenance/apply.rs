@@ -3,6 +3,7 @@
 use super::observe::Clients;
 use super::step::Action;
 use super::{api_targets, drain, node_groups, nodes};
+use crate::support::concurrent;
 use anyhow::Result;
 use control_plane_aws::AwsError;
 use control_plane_stack::WORKER_TERMINATION_HOOK;
@@ -25,15 +26,11 @@ pub(super) async fn apply(clients: &Clients, action: &Action, timeout: Duration)
         }
         Action::Taint(names) => {
             let client = admin.client().await?;
-            for name in names {
-                nodes::taint_outdated(&client, name).await?;
-            }
+            concurrent::try_all(names.iter().map(|name| nodes::taint_outdated(&client, name))).await?;
         }
         Action::Exclude(names) => {
             let client = admin.client().await?;
-            for name in names {
-                nodes::set_exclusion(&client, name, true).await?;
-            }
+            concurrent::try_all(names.iter().map(|name| nodes::set_exclusion(&client, name, true))).await?;
         }
         Action::DeleteNodes(names) => Box::pin(nodes::delete(&admin.client().await?, names, timeout)).await?,
 

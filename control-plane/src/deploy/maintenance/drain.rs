@@ -3,6 +3,7 @@
 use super::nodes;
 use super::step::{Removal, summarize};
 use crate::code::Code;
+use crate::support::concurrent;
 use crate::support::progress::Progress;
 use anyhow::Result;
 use e2d_terminal::output;
@@ -24,9 +25,7 @@ const DELETE_TIMEOUT: Duration = Duration::from_mins(5);
 /// most [`DELETE_TIMEOUT`]. The Nodes stay cordoned either way. With several Nodes, each evicted Pod restarts the
 /// timeout.
 pub(super) async fn drain(client: &Client, nodes: &[String], removal: Removal, timeout: Duration) -> Result<()> {
-    for node in nodes {
-        nodes::set_cordon(client, node, true).await?;
-    }
+    concurrent::try_all(nodes.iter().map(|node| nodes::set_cordon(client, node, true))).await?;
 
     let mut pods = list(client, nodes).await?;
     // Wait only for these: a Pod that tolerates the cordon can be recreated on the same Node forever.
@@ -35,9 +34,9 @@ pub(super) async fn drain(client: &Client, nodes: &[String], removal: Removal, t
     let mut progress = Progress::start();
     while !pods.is_empty() {
         // Ask again in every round, because a disruption budget may have refused the last eviction.
+        let states = concurrent::try_all(pods.iter().map(|pod| remove(client, pod, removal))).await?;
         let mut remaining = Vec::new();
-        for pod in &pods {
-            let state = remove(client, pod, removal).await?;
+        for (pod, state) in pods.iter().zip(states) {
             remaining.push(format!("{}/{} ({state})", pod.namespace().unwrap_or_default(), pod.name_any()));
         }
 
@@ -71,13 +70,13 @@ pub(super) async fn drain(client: &Client, nodes: &[String], removal: Removal, t
 }
 
 async fn list(client: &Client, nodes: &[String]) -> Result<Vec<Pod>> {
-    let mut pods = Vec::new();
-    for node in nodes {
-        let running = format!("spec.nodeName={node},status.phase!=Succeeded,status.phase!=Failed");
-        let found = Api::all(client.clone()).list(&ListParams::default().fields(&running)).await?;
-        pods.extend(found.into_iter().filter(is_movable));
-    }
-    Ok(pods)
+    let by_node = concurrent::try_all(nodes.iter().map(|node| running_on(client, node))).await?;
+    Ok(by_node.into_iter().flatten().filter(is_movable).collect())
+}
+
+async fn running_on(client: &Client, node: &str) -> Result<Vec<Pod>> {
+    let running = format!("spec.nodeName={node},status.phase!=Succeeded,status.phase!=Failed");
+    Ok(Api::all(client.clone()).list(&ListParams::default().fields(&running)).await?.items)
 }
 
 fn is_movable(pod: &Pod) -> bool {
