@@ -15,6 +15,7 @@ mod e2d_settings;
 mod etcd_metrics;
 mod facts;
 mod generate;
+mod habits;
 mod history;
 mod host_dns;
 mod init;

@@ -74,7 +74,13 @@ fn classify_stack(error: &StackError) -> Code {
 
 fn classify_aws(error: &AwsError) -> (Code, Exit, String) {
     let allow = format!("allow {} for your IAM identity (see docs/kubernetes/create-cluster.md)", error.action);
+    let has_profile = std::env::var_os("AWS_PROFILE").is_some_and(|name| !name.is_empty());
+
     let (code, exit, remedy) = match error.kind {
+        ErrorKind::MissingCredentials if has_profile => {
+            let remedy = "compare AWS_PROFILE with `aws configure list-profiles`, or run `aws configure`";
+            (Code::AwsCredentialsMissing, Exit::BadConfiguration, remedy)
+        }
         ErrorKind::MissingCredentials => {
             (Code::AwsCredentialsMissing, Exit::BadConfiguration, "set AWS_PROFILE or run `aws configure`")
         }

@@ -60,7 +60,8 @@ pub struct InitArgs {
 impl InitArgs {
     pub(super) fn run(self) -> Result<(), Failure> {
         let (path, text) = (&self.file, self.starter());
-        let (file, _) = cluster::from_text(&text, path).map_err(cluster_file_failure)?;
+        let (file, _) =
+            cluster::from_text(&text, "the cluster file for these flags".into()).map_err(cluster_file_failure)?;
         file.clusters.iter().try_for_each(|cluster| file.stack(cluster).map(drop)).map_err(failure)?;
         durable::create(path, text.as_bytes(), 0o644, None).map_err(|error| {
             let (code, message) = match error.kind() {

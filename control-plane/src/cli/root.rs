@@ -2,12 +2,14 @@
 
 use super::disks::DisksCommand;
 use super::etcd_metrics::EtcdMetricsArgs;
+use super::habits::HABITS;
 use super::verify::VerifyArgs;
 use super::{Cli, GROUPS, logging};
 use crate::code::Code;
 use clap::{CommandFactory as _, FromArgMatches as _, Subcommand};
 use e2d_terminal::conventions::Layout as _;
 use e2d_terminal::exit::Failure;
+use e2d_terminal::habits::explain;
 use std::ffi::OsString;
 
 // A doc comment here would replace the binary's description.
@@ -31,7 +33,10 @@ pub fn command() -> clap::Command {
 
 /// Parses and runs any command line, including the binary's name.
 pub fn execute(arguments: impl IntoIterator<Item = OsString>) -> Result<(), Failure> {
-    let matches = command().try_get_matches_from(arguments).map_err(Failure::Usage)?;
+    let arguments: Vec<OsString> = arguments.into_iter().collect();
+    let parsed = command().try_get_matches_from(&arguments);
+    let matches = parsed.map_err(|error| Failure::Usage(explain(error, command(), &arguments, HABITS)))?;
+
     let is_added = matches.subcommand_name().is_some_and(Added::has_subcommand);
     if !is_added {
         return Cli::from_arg_matches(&matches).map_err(Failure::Usage)?.execute();

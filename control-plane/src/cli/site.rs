@@ -90,7 +90,9 @@ fn suggest_local(failure: &mut Failure, command: &str) {
         && let Some(report) = complaints.last_mut()
         && let Some(flag) = local_state_dir_flag()
     {
-        let local = format!("for your local control plane, run `control-plane {command} --local{flag}`");
+        let local = format!(
+            "for your local control plane, run `control-plane {command} --local{flag}` with the same arguments"
+        );
         report.hint = Some(match &report.hint {
             Some(hint) => format!("{local}; for AWS: {hint}"),
             None => local,

@@ -192,6 +192,17 @@ pub(super) fn load_cluster(options: &Options) -> Result<(String, Cluster)> {
 
 /// Locates all required binaries.
 fn find_binaries(directories: &[Utf8PathBuf]) -> Result<Vec<(&'static str, Utf8PathBuf)>> {
+    let missing: Vec<&str> = BINARIES.into_iter().filter(|name| find_binary(directories, name).is_err()).collect();
+    if let [first, others @ ..] = &missing[..]
+        && !others.is_empty()
+    {
+        let message = format!(
+            "{first} not found in --bin-dir or PATH, nor {}; Kubernetes' are at https://kubernetes.io/releases/download/",
+            others.join(", ")
+        );
+        return Err(Code::ComponentBinaryNotFound.error(message).into());
+    }
+
     BINARIES.into_iter().map(|name| Ok((name, find_binary(directories, name)?))).collect()
 }
 

@@ -11,7 +11,9 @@ mod defrag;
 mod doctor;
 mod env;
 mod generate;
+mod habits;
 mod hold;
+mod installed;
 mod keys;
 pub mod logging;
 mod member_names;
@@ -46,6 +48,8 @@ pub use doctor::DoctorArgs;
 pub use env::EnvArgs;
 pub use generate::GenerateArgs;
 pub use hold::{HoldArgs, ReleaseArgs};
+#[doc(hidden)]
+pub use installed::adopt_installed_service;
 pub use keys::KeysArgs;
 pub use members::{MembersArgs, MembersVerb};
 pub use pause::PauseArgs;
@@ -76,6 +80,7 @@ use crate::config::keys::VERBOSE;
 use crate::config::{DraftConfig, InvalidConfigError, RawConfig, Warning};
 use clap::{Parser, Subcommand};
 use e2d_terminal::conventions::{Flags as _, Layout as _};
+use e2d_terminal::habits::explain;
 use exit::{ErrorReport, Exit, Failure};
 use root::Root;
 use std::ffi::OsString;
@@ -86,12 +91,12 @@ pub use crate::compat::cli::*;
 
 /// The sections of `--help`.
 const GROUPS: &[(&str, &[&str])] = &[
+    ("Daemons", &["run", "agent"]),
     ("Inspect", &["status", "members", "plan", "why", "doctor", "ui", "report"]),
     ("Back up and restore", &["snapshot", "keys", "restore", "recover"]),
     ("Change members", &["resize", "drain", "step-down", "take-over"]),
     ("Maintain", &["upgrade", "defrag", "hold", "release", "pause", "resume"]),
     ("Set up", &["pki", "env", "generate", "completions", "version"]),
-    ("Daemons", &["run", "agent"]),
 ];
 
 /// Supervise etcd: discover peers, bootstrap the cluster, replace failed members, back up and restore
@@ -171,7 +176,11 @@ pub enum Command {
 /// Parses the arguments, starting with the binary's name, and runs the command. `--help` and `--version` return a
 /// `Failure` with exit code 0 and their text for stdout.
 pub fn execute(arguments: impl IntoIterator<Item = OsString>) -> Result<(), Failure> {
-    Root::parse(arguments).map_err(Failure::Usage)?.execute()
+    let arguments: Vec<OsString> = arguments.into_iter().collect();
+    match Root::parse(arguments.clone()) {
+        Ok(root) => root.execute(),
+        Err(error) => Err(Failure::Usage(explain(error, Root::command(), &arguments, habits::HABITS))),
+    }
 }
 
 /// Parses the arguments as [`execute`] does, but rejects the commands and flags that [`Cli`] cannot represent.

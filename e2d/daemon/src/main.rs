@@ -19,7 +19,9 @@ fn main() -> ExitCode {
     #[cfg(target_env = "gnu")]
     limit_malloc_arenas();
     e2d_terminal::version::set_commit(e2d_commit::commit!());
-    exit::report_outcome(cli::execute(std::env::args_os()))
+
+    let arguments: Vec<_> = std::env::args_os().collect();
+    exit::report_outcome(cli::adopt_installed_service(&arguments).and_then(|()| cli::execute(arguments)))
 }
 
 /// Limits glibc's malloc arenas and returns freed memory to the OS. With one arena per thread, the daemon retains 70 MB

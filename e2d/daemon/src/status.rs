@@ -20,6 +20,7 @@ pub(crate) mod notes;
 pub(crate) mod offline;
 pub(crate) mod remedy;
 pub(crate) mod render;
+pub(crate) mod stall;
 pub(crate) mod text;
 pub(crate) mod waits;
 pub(crate) mod watch;

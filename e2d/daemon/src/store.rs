@@ -17,6 +17,10 @@ use e2d_support::error::chain;
 use std::io;
 use std::sync::{Arc, LazyLock};
 
+/// What to do if a daemon cannot load its master keys.
+pub(crate) const KEYS_HINT: &str = "use the key of the existing backups; for a new store, create one with \
+    `(umask 077; openssl rand -base64 32 > FILE)`; nothing was changed";
+
 const MOUNT_RECORD: &str = "store-mount";
 const REPLICA_MOUNT_RECORD: &str = "replica-mount";
 

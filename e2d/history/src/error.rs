@@ -63,7 +63,7 @@ impl From<HistoryError> for Failure {
 
         let hint = match &error {
             HistoryError::NoSnapshot { cause: Some(_), .. } => KEY_HINT.into(),
-            HistoryError::NoSnapshot { .. } => "check --snapshot-url and `e2d snapshot list`".into(),
+            HistoryError::NoSnapshot { .. } => "check `e2d status` and `e2d snapshot list`".into(),
             HistoryError::NotCovered { nearest, .. } => {
                 let points =
                     nearest.iter().map(|Point { revision, time }| format!("`--revision {revision}` ({time:.0})"));

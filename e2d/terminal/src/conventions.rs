@@ -30,7 +30,7 @@ pub trait Flags: Into<Arg> {
 
     /// `--file FILE`, the cluster file.
     fn file_flag(self) -> Arg {
-        self.into().long("file").value_name("FILE")
+        self.into().long("file").short_alias('f').value_name("FILE")
     }
 }
 

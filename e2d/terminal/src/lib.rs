@@ -6,6 +6,10 @@ mod code;
 pub mod conventions;
 pub mod doctor;
 pub mod exit;
+#[doc(hidden)]
+pub mod habits;
+#[doc(hidden)]
+pub mod installed;
 pub mod logging;
 pub mod output;
 pub mod reference;

@@ -12,7 +12,10 @@ use std::fmt;
 /// The number of characters at which a reported log line is truncated.
 const MAX_LINE_CHARS: usize = 600;
 
-/// The warnings and errors that a test allows in the logs. Initially, none are allowed.
+/// Repeats a wait that e2d has already logged as INFO. Whether a wait lasts that long depends on the machine's load.
+const STALL_WARNING: &str = "this node is still not serving";
+
+/// The warnings and errors that a test allows in the logs. Initially, only the warning about a long wait is allowed.
 #[derive(Clone, Debug, Default)]
 pub struct LogGate {
     allowed: BTreeMap<String, String>,
@@ -58,7 +61,6 @@ struct Fields {
 }
 
 impl LogGate {
-    /// Returns a gate that allows no WARN or ERROR lines.
     #[must_use]
     pub fn new() -> Self {
         Self::default()
@@ -94,7 +96,9 @@ impl LogGate {
         let mut unexpected: Vec<UnexpectedLog> = Vec::new();
         for (index, line) in text.lines().enumerate() {
             let Some((level, message, reason)) = parse_problem(line) else { continue };
-            if self.allowed.contains_key(&message) || reason.is_some_and(|code| self.allowed.contains_key(&code)) {
+            let is_allowed =
+                self.allowed.contains_key(&message) || reason.is_some_and(|code| self.allowed.contains_key(&code));
+            if is_allowed || message == STALL_WARNING {
                 continue;
             }
             if let Some(known) = unexpected.iter_mut().find(|known| known.message == message && known.level == level) {

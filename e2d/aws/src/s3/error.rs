@@ -82,7 +82,8 @@ where
     // There is no HTTP response. A request that the SDK never sent, as for lack of credentials, counts as denied.
     let Some(status) = status(&error) else {
         let never_sent = was_never_sent(&error);
-        let source = error.into();
+        let source =
+            summarize_missing_credentials(&e2d_support::error::chain(&error)).map_or_else(|| error.into(), Into::into);
         return if never_sent { StoreError::Denied { object, source } } else { transient(object, source) };
     };
 
@@ -109,4 +110,14 @@ where
         _ if is_transient(&error) => transient(object, source),
         _ => StoreError::Malformed { object, source },
     }
+}
+
+/// Shortens the SDK's report on each of its credential providers. Any other text is left to the caller.
+fn summarize_missing_credentials(report: &str) -> Option<String> {
+    let (_, providers) = report.split_once("no credentials found in chain")?;
+
+    // Only the profile's reason, such as a misspelled name, is useful.
+    let profile = providers.lines().find_map(|line| line.trim().strip_prefix("Profile: ")?.split(": ").nth(1));
+    let cause = profile.map(|cause| format!(" ({cause})")).unwrap_or_default();
+    Some(format!("no AWS credentials{cause}; set AWS_PROFILE or AWS_ACCESS_KEY_ID, or use an instance role"))
 }

@@ -39,7 +39,7 @@ pub struct WaitArgs {
 
 pub(super) fn parse_timeout(text: &str) -> Result<Duration, String> {
     duration::at_least(Duration::from_secs(1), text)
-        .map_err(|fault| format!("{}; expected a duration such as 90s or 30m", fault.reason))
+        .map_err(|fault| format!("{}; expected a duration from 1s to 365d, such as 90s or 30m", fault.reason))
 }
 
 #[derive(Debug, thiserror::Error)]

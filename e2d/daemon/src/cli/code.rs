@@ -16,6 +16,7 @@ pub(super) enum Code {
     HostAddressUnknown,
     AwsNotConfigured,
     ChecksFailed,
+    ServiceUnknown,
     ConfirmationRequired,
     Interrupted,
     StoreUnsupported,

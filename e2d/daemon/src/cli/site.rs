@@ -8,7 +8,7 @@ use std::ffi::OsString;
 /// Selects a node by its data directory.
 #[derive(Debug, Clone, Args)]
 pub struct SiteArgs {
-    /// Data directory of the node [env: `E2D_DATA_DIR`, default: data]
+    /// Data directory of the node [env: `E2D_DATA_DIR`, default: data, or the installed service's]
     #[arg(long, value_name = "DIR", global = true, help_heading = "Node selection")]
     data_dir: Option<OsString>,
     /// Daemon configuration file, read for the data directory and backup store [env: `E2D_CONFIG`]
@@ -76,6 +76,12 @@ pub(super) fn is_store_named(
         config::parse_site(&given.read_file()?).map(|site| site.store)
     };
     Ok(of_size("1")? == of_size("3")?)
+}
+
+/// Returns whether the backup store is the default of a single node, and no daemon has created it.
+pub(super) fn lacks_default_store(site: &SiteConfig) -> bool {
+    let default = site.data_dir.join("e2d/store");
+    !default.exists() && site.store == config::store::Location::Directory(default)
 }
 
 /// Keeps the flags that have a value.

@@ -164,7 +164,10 @@ impl FromStr for SnapshotRef {
         if (MIN_PREFIX_LEN..=FULL_ID_LEN).contains(&prefix.len()) && prefix.bytes().all(|b| b.is_ascii_hexdigit()) {
             return Ok(Self::Prefix(prefix));
         }
-        Err("expected `latest`, or the first 6 to 64 hexadecimal digits of a snapshot ID".into())
+
+        let is_path = text.contains(['.', '/']);
+        let advice = if is_path { "; to start a cluster from a file, use `e2d snapshot import FILE`" } else { "" };
+        Err(format!("expected `latest`, or the first 6 to 64 hexadecimal digits of a snapshot ID{advice}"))
     }
 }
 

@@ -3,9 +3,8 @@
 use super::exit::{Exit, Failure};
 use super::output::{Format, json};
 use super::rpc;
-use super::site::{SiteArgs, is_store_named};
+use super::site::{SiteArgs, is_store_named, lacks_default_store};
 use crate::config::SiteConfig;
-use crate::config::store::Location;
 use crate::proto::Health;
 use crate::status::watch::{self, View};
 use crate::status::{fix, health, offline, render};
@@ -33,9 +32,6 @@ Examples:
   e2d status --check
   e2d status --watch
   e2d status --output json --data-dir /var/lib/etcd/data";
-
-/// The default backup store of a single node, relative to its data directory.
-const DEFAULT_STORE: &str = "e2d/store";
 
 /// Arguments of `e2d status`.
 #[derive(Debug, Clone, Args)]
@@ -115,9 +111,8 @@ pub(super) async fn fetch(args: &SiteArgs, site: &SiteConfig) -> Result<View, Fa
         return Err(failure);
     }
     // If no store is set here and the default one does not exist, the daemon was configured with another.
-    let default = site.data_dir.join(DEFAULT_STORE);
-    let is_absent = !default.exists() && site.store == Location::Directory(default);
-    let is_store_known = !is_absent || is_store_named(&args.flags(), &std::env::vars_os().collect::<Vec<_>>())?;
+    let is_store_known =
+        !lacks_default_store(site) || is_store_named(&args.flags(), &std::env::vars_os().collect::<Vec<_>>())?;
     match offline::collect(site, is_store_known, cause).await {
         Some((reply, source)) => Ok(View { reply, source, failure: Some(failure) }),
         None => Err(failure),

@@ -166,6 +166,7 @@ fn member_row<'a>(
     names: &'a DisplayNames,
 ) -> MemberRow<'a> {
     let state = match (State::of(member, status), node) {
+        (State::Unknown, _) if status.is_agent() => "not monitored",
         // Without etcd's member list, gossip still knows which nodes are reachable.
         (State::Unknown, Some(node)) if !status.down && !node.id.is_empty() => {
             let is_reachable = node.is_local || node.peer.as_ref().is_some_and(|peer| peer.alive);

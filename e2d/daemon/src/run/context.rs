@@ -126,9 +126,8 @@ impl Context {
             key_failure(Code::GossipKeyInvalid, error, "the gossip key is derived from --ca-key or --gossip-key-file")
         })?;
 
-        let backup_keys = store::keys(&config.site).map_err(|error| {
-            key_failure(Code::BackupKeyInvalid, error.into(), "check the backup encryption keys; nothing was changed")
-        })?;
+        let backup_keys = store::keys(&config.site)
+            .map_err(|error| key_failure(Code::BackupKeyInvalid, error.into(), store::KEYS_HINT))?;
         let replica = replicator(&config, store.as_ref(), &backup_keys, &data_dir)?;
 
         let etcd_session = etcd_session(&config, certificates.as_ref(), &data_dir).map_err(|error| {
@@ -325,11 +324,13 @@ async fn find_binaries(site: &SiteConfig) -> Result<(Alternatives, Option<String
             return Failure::with_hint(Exit::TryAgain, error, "if this persists, check the machine's load")
                 .reason(Code::EtcdBinaryUnusable);
         }
-        permanent_failure(
-            Code::EtcdBinaryUnusable,
-            error.into(),
-            "use the e2d bundle, install the e2d-etcd package, put etcd on PATH, or set --etcd-bin-dir",
-        )
+
+        let hint = if site.etcd_bin_dir.as_ref().is_some_and(|path| path.is_file()) {
+            "--etcd-bin-dir is a file; pass the directory that contains it"
+        } else {
+            "use the e2d bundle, install the e2d-etcd package, put etcd on PATH, or set --etcd-bin-dir"
+        };
+        permanent_failure(Code::EtcdBinaryUnusable, error.into(), hint)
     })?;
 
     let etcd = binaries.last_checked();

@@ -177,7 +177,7 @@ fn alarms(reply: &StatusReply) -> impl Iterator<Item = Health> {
 /// Explains why this node does not serve clients, with the most specific cause that is known.
 ///
 /// Returns `None` if it does serve, or if it is a spare (a standby node without etcd) and some member serves.
-fn outage(reply: &StatusReply) -> Option<Health> {
+pub(super) fn outage(reply: &StatusReply) -> Option<Health> {
     if reply.stopping {
         return Some(with_next(health(UNAVAILABLE, Core::ShuttingDown, "e2d is shutting down"), ""));
     }

@@ -231,6 +231,10 @@ impl Lines {
         let Store { verified, archives, closed, left_out, newest_epoch, newest_revision, reaches_revision, .. } = store;
         self.add("backups", &store.url);
         let mut detail = |line: String| self.add("", &line);
+        let is_default_store = store.url.starts_with("file://") && store.url.ends_with("/e2d/store/");
+        if is_default_store {
+            detail("inside the data directory, and lost with it; set --snapshot-url".to_owned());
+        }
         if !store.trouble.is_empty() {
             detail(format!("error: {}", store.trouble));
         }

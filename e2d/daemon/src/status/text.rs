@@ -24,12 +24,22 @@ pub(crate) fn wrap(prefix: &str, text: &str, indent: usize) -> String {
     wrapped + &line + "\n"
 }
 
-/// Cuts `text` to a single line at a word boundary.
+/// Cuts a headline to a single line. It drops the middle of a chain of causes, because the root cause comes last.
 pub(super) fn truncate(text: &str) -> String {
     let line = words(text).join(" ");
     if width(&line) <= WIDTH {
         return line;
     }
+
+    // The first two clauses are the state and the reason code.
+    let clauses: Vec<&str> = line.split(": ").collect();
+    for first_kept in 3..clauses.len() {
+        let shortened = [&clauses[..2], &["..."], &clauses[first_kept..]].concat().join(": ");
+        if width(&shortened) <= WIDTH {
+            return shortened;
+        }
+    }
+
     let head: String = line.chars().take(WIDTH - 3).collect();
     format!("{}...", head.rsplit_once(' ').map_or(head.as_str(), |(whole, _)| whole))
 }

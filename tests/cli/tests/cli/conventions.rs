@@ -57,19 +57,64 @@ fn each_departure_is_detected() {
     }
 }
 
-fn stdout(line: &str) -> String {
+#[test]
+fn a_habit_from_another_tool_gets_our_spelling_as_its_only_tip() {
+    for (line, expected) in [
+        ("e2d backup", "e2d snapshot save"),
+        ("e2d snapshot restore x.db", "e2d restore --into"),
+        ("e2d endpoint status", "e2d status"),
+        ("e2d members add n4", "e2d resize"),
+        ("e2d --endpoints=a:2379 snapshot save", "the e2d on this machine"),
+        ("e2d run --endpoints a:2379", "e2d agent"),
+        ("e2d run -f e2d.toml", "--config FILE"),
+        ("e2d snapshot list --json", "--output json"),
+        ("e2d members -w json", "--output json"),
+        ("control-plane destroy", "control-plane down"),
+        ("control-plane upgrade cluster", "control-plane roll"),
+        ("control-plane history -A", "all namespaces"),
+        ("control-plane status --name prod", "--cluster NAME"),
+        ("control-plane up --auto-approve", "--yes"),
+    ] {
+        let output = run(line);
+
+        let tips: Vec<&str> = output.stderr.lines().filter(|line| line.contains("tip:")).collect();
+        assert_eq!(output.code, 2, "{line}: {output:#?}");
+        assert!(matches!(tips[..], [tip] if tip.contains(expected)), "{line}: {output:#?}");
+    }
+}
+
+#[test]
+fn a_tip_names_no_flag_that_the_command_lacks() {
+    assert!(!run("e2d completions bash --json").stderr.contains("--output"));
+}
+
+#[test]
+fn the_cluster_file_can_be_passed_as_to_kubectl() {
+    let short = run("control-plane status -f absent.yaml");
+
+    assert_eq!(short.stderr, run("control-plane status --file absent.yaml").stderr);
+}
+
+fn run(line: &str) -> CommandOutput {
     let (program, arguments) = line.split_once(' ').unwrap();
     let mut command = Command::new(binary().with_file_name(program));
-    let output = CommandOutput::from(command.env_clear().args(arguments.split(' ')).output().unwrap());
+    command.env_clear().env("AWS_EC2_METADATA_DISABLED", "true");
+    command.args(arguments.split(' ')).output().unwrap().into()
+}
+
+fn stdout(line: &str) -> String {
+    let output = run(line);
     assert_eq!(output.code, 0, "{line}: {output:#?}");
     output.stdout
 }
 
-/// Checks that each top-level command is in exactly one group, and that the daemons come last.
+/// Checks that each top-level command is in exactly one group. Users start with e2d's daemons, so those come first.
 fn assert_grouped(program: &str, commands: &[&str]) {
     let help = stdout(&format!("{program} --help"));
     let (groups, _) = help.split_once("\nOptions:").unwrap();
-    assert_eq!(groups.lines().rfind(|line| line.ends_with(':')), Some("Daemons:"));
+    let mut headings = groups.lines().filter(|line| line.ends_with(':'));
+    let daemons = if program == "e2d" { headings.next() } else { headings.next_back() };
+    assert_eq!(daemons, Some("Daemons:"));
     assert!(groups.lines().all(|line| line.len() <= 100), "{groups}");
 
     let mut listed: Vec<&str> = groups.lines().filter_map(|line| line.strip_prefix("  ")?.split(' ').next()).collect();

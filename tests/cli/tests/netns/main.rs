@@ -3,6 +3,7 @@
 
 mod compatibility;
 mod daemon_discovery;
+mod first_hour;
 mod full_disk;
 mod host_errors;
 mod machine;

@@ -7,6 +7,7 @@ use camino::Utf8Path;
 use e2d_pki::cluster::{ClusterCa, MASTERS_GROUP};
 use e2d_pki::kubeconfig::{CaBundle, Credential, Kubeconfig};
 use e2d_pki::{Attribute, Ca, KeyType, Leaf, Name, Usage};
+use e2d_terminal::installed::parse_environment;
 use jiff::{SignedDuration, Timestamp};
 use std::collections::BTreeMap;
 
@@ -65,19 +66,6 @@ fn read_environment(path: &str) -> Result<BTreeMap<String, String>> {
         Ok(text) => Ok(parse_environment(&text)),
         Err(error) => Err(invalid_settings(format!("cannot read {path}: {error}"), "become root with `sudo -i`")),
     }
-}
-
-/// Parses a systemd environment file, and skips what is not an assignment.
-fn parse_environment(text: &str) -> BTreeMap<String, String> {
-    let mut environment = BTreeMap::new();
-    for line in text.replace("\\\n", "").lines().map(str::trim) {
-        let is_comment = line.starts_with(['#', ';']);
-        if !is_comment && let Some((name, value)) = line.split_once('=') {
-            let value = shlex::split(value).map_or_else(|| value.to_owned(), |words| words.join(" "));
-            environment.insert(name.trim().to_owned(), value);
-        }
-    }
-    environment
 }
 
 #[cfg(test)]

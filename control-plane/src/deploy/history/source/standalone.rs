@@ -7,6 +7,7 @@ use anyhow::Result;
 use camino::{Utf8Path, Utf8PathBuf};
 use clap::Args;
 use control_plane_undo::{Keyring, PREFIX, shell_command};
+use e2d_terminal::installed;
 use kube::config::Kubeconfig;
 use std::collections::BTreeMap;
 
@@ -112,6 +113,20 @@ impl Settings {
     }
 }
 
+/// Completes the user's settings with those of the packaged service on this machine, as `e2d` does.
+fn with_installed_service(
+    mut given: BTreeMap<String, String>,
+    has_selection: bool,
+) -> Result<BTreeMap<String, String>> {
+    let found = installed::find(has_selection).map_err(|error| invalid_settings(error.to_string(), error.hint()))?;
+    let Some(mut service) = found else { return Ok(given) };
+    service.announce();
+
+    given.remove(installed::UNIT_VARIABLE);
+    service.variables.extend(given);
+    Ok(service.variables)
+}
+
 fn given_flags(flags: &[(&str, Option<&str>)]) -> Vec<String> {
     flags.iter().filter_map(|&(flag, value)| Some([flag.to_owned(), value?.to_owned()])).flatten().collect()
 }
@@ -146,10 +161,11 @@ impl Standalone {
     /// Reads the settings and the keys. Sends no request.
     pub(crate) fn open(settings: Settings) -> Result<Self> {
         let given = settings.e2d_environment();
-        let selects_e2d =
-            settings.is_given() && [CONFIG, DATA_DIR, SNAPSHOT_URL].into_iter().any(|name| given.contains_key(name));
+        let has_selection = [CONFIG, DATA_DIR, SNAPSHOT_URL].into_iter().any(|name| given.contains_key(name));
+        let selects_e2d = settings.is_given() && has_selection;
         let is_own_cluster = !selects_e2d && controller::is_controller();
-        let environment = if is_own_cluster { controller::e2d_environment()? } else { given };
+        let environment =
+            if is_own_cluster { controller::e2d_environment()? } else { with_installed_service(given, has_selection)? };
 
         let mounted = Utf8Path::new(PLUGIN_ENCRYPTION_CONFIG);
         let keyring = match &settings.encryption_config {

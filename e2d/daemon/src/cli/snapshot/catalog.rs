@@ -6,6 +6,7 @@ use crate::agent_store::scope::{self, Scope, Wanted};
 use crate::cli::code::{Code, CoreCode, RunCode};
 use crate::cli::exit::{Exit, Failure};
 use crate::cli::output::note;
+use crate::cli::site::lacks_default_store;
 use crate::config::{SiteConfig, etcd_path};
 use crate::store;
 use e2d_backup::catalogue::{self, Contents, DamagedSnapshot, ListedSnapshot};
@@ -93,10 +94,23 @@ where
     Failure::with_hint(exit, context(error), hint).reason(code)
 }
 
+/// Like [`unreadable`], for the first read of a store that may be only the default.
+fn cannot_open(site: &SiteConfig, error: StoreError) -> Failure {
+    if !lacks_default_store(site) {
+        return unreadable(error);
+    }
+
+    let hint = format!(
+        "no daemon is running in {}, so this command tried the default store; pass the daemon's --snapshot-url or --config",
+        site.data_dir
+    );
+    store_failure(error, CatalogError::Store, &hint)
+}
+
 fn unreadable(error: StoreError) -> Failure {
     let hint = match &error {
         StoreError::Denied { .. } => "run this command with the daemon's user and credentials",
-        _ => "check that the backup store in --snapshot-url exists and is mounted or reachable",
+        _ => "check that this backup store exists and is mounted or reachable",
     };
     store_failure(error, CatalogError::Store, hint)
 }
@@ -127,14 +141,14 @@ impl Catalog {
     /// Opens the backup store and reads its catalog. Writes nothing.
     pub(in crate::cli) async fn open(site: &SiteConfig) -> Result<Self, Failure> {
         let (store, keys) = open(site)?;
-        let contents = catalogue::read(&store, &keys).await.map_err(unreadable)?;
+        let contents = catalogue::read(&store, &keys).await.map_err(|error| cannot_open(site, error))?;
         Self::with_contents(store, keys, contents).await
     }
 
     /// Like [`Self::open`], for a caller that lists the deltas itself.
     pub(in crate::cli) async fn open_without_deltas(site: &SiteConfig) -> Result<Self, Failure> {
         let (store, keys) = open(site)?;
-        let contents = catalogue::read_snapshots(&store, &keys).await.map_err(unreadable)?;
+        let contents = catalogue::read_snapshots(&store, &keys).await.map_err(|error| cannot_open(site, error))?;
         Self::with_contents(store, keys, contents).await
     }
 
@@ -265,7 +279,7 @@ impl Catalog {
             "pass an ID from `e2d snapshot list`, or run `e2d snapshot verify ID` on a node"
         } else {
             "some snapshots are unreadable; if they are encrypted, pass their key with --snapshot-key-file, \
-             --snapshot-passphrase-file or --snapshot-kms-key"
+             --snapshot-passphrase-file or --snapshot-kms-key; if you did, it is the wrong key (docs/runbooks/wrong-key.md)"
         };
         chosen.ok_or_else(|| none_verified(store(), hint))
     }

@@ -2,7 +2,7 @@
 
 use super::catalog::{Catalog, Item};
 use crate::cli::exit::Failure;
-use crate::cli::output::{Format, Table, json};
+use crate::cli::output::{Format, Table, json, note};
 use e2d_backup::snapshot::{Check, Manifest, Outcome, PREFIX};
 use e2d_core::base::id::SnapshotId;
 use indicatif::BinaryBytes;
@@ -125,6 +125,11 @@ pub(super) fn list(catalog: &Catalog, format: Format) -> Result<String, Failure>
     match format {
         Format::Json => json(&rows),
         Format::Table => {
+            if rows.is_empty() {
+                let store = catalog.store.describe();
+                note(&format!("{store} has no snapshots; `e2d status` on a node shows which store its daemon uses"));
+            }
+
             let mut table = Table::new(&["ID", "EPOCH", "REVISION", "TAKEN", "SIZE", "STORED", "ETCD", "STATE"]);
             for row in &rows {
                 table.row(row.cells());

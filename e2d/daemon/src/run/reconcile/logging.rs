@@ -3,7 +3,9 @@
 use super::Reconciler;
 use crate::code::Code;
 use crate::journal::{Entry, Journal, Topic};
+use crate::proto::StatusReply;
 use crate::status::notes::Notes;
+use crate::status::stall::{Stall, StallTimer};
 use crate::status::waits::explain;
 use camino::Utf8Path;
 use e2d_core::base::code::Code as CoreCode;
@@ -15,6 +17,7 @@ use e2d_core::plan::Verdict;
 pub(super) struct DecisionLog {
     journal: Journal,
     notes: Notes,
+    stall: StallTimer,
     /// The plan that was last logged.
     last_plan: Vec<(&'static str, Summary)>,
     /// Whether the last write failed.
@@ -23,7 +26,13 @@ pub(super) struct DecisionLog {
 
 impl DecisionLog {
     pub(super) fn new(state_dir: &Utf8Path) -> Self {
-        Self { journal: Journal::new(state_dir), notes: Notes::default(), last_plan: Vec::new(), is_failing: false }
+        Self {
+            journal: Journal::new(state_dir),
+            notes: Notes::default(),
+            stall: StallTimer::default(),
+            last_plan: Vec::new(),
+            is_failing: false,
+        }
     }
 }
 
@@ -69,6 +78,17 @@ impl Reconciler {
             tracing::warn!(%error, reason = %Code::LocalWriteFailed, "failed to write the decision log");
         }
         self.log.is_failing = written.is_err();
+    }
+
+    pub(super) fn log_stall(&mut self, status: &StatusReply) {
+        let Some(Stall { problem, hint }) = self.log.stall.observe(status, self.world.now) else { return };
+        tracing::warn!(
+            cause = problem.message,
+            hint,
+            next = problem.next,
+            reason = %problem.reason,
+            "this node is still not serving"
+        );
     }
 
     /// Logs the plan's waits if its summary has changed.

@@ -196,6 +196,7 @@ impl Reconciler {
         };
         let status = live::collect(daemon, &self.world, report, &self.metrics.numbers);
         self.world.local_details_mut().is_disk_full = full_disk::is_cause(&status);
+        self.log_stall(&status);
 
         self.metrics.published.send_replace(Arc::new(PublishedState {
             at: Instant::now(),

@@ -48,7 +48,7 @@ fn one_kubeadm_node_undoes_a_delete_and_is_restored_by_the_runbook() -> Result<(
 
     replace_chart_with_unit(&cluster)?;
     check_backups_continue(&cluster, "unit")?;
-    with_settings(node, "e2d snapshot verify --drill; e2d doctor")?;
+    shell(node, "e2d snapshot verify --drill; e2d doctor")?;
     check_history_of_first_epoch(node)?;
     cluster.finish()
 }
@@ -74,12 +74,12 @@ fn three_kubeadm_nodes_undo_a_delete_and_are_restored_by_the_runbook() -> Result
 
     let logs = "kubectl --namespace kube-system logs daemonset/e2d-agent";
     wait_for_text(TIMEOUT, "StoreOfOtherCluster", || shell(node, logs))?;
-    with_settings(node, "! e2d status --check")?;
+    shell(node, "! e2d status --check")?;
 
     shell(node, &format!("CLUSTER_ID={cluster_id}\n{}", block(RUNBOOK, "$CLUSTER_ID")?))?;
     check_backups_continue(&cluster, "restored")?;
     check_history_of_first_epoch(node)?;
-    with_settings(node, "e2d doctor")?;
+    shell(node, "e2d doctor")?;
     cluster.finish()
 }
 
@@ -88,22 +88,18 @@ fn block(page: &'static str, text: &str) -> Result<&'static str> {
     blocks(page).into_iter().find(|block| block.contains(text)).with_context(|| format!("no block has {text:?}"))
 }
 
-fn with_settings(node: &Machine, script: &str) -> Result<String> {
-    shell(node, &format!("{}{script}", block(GUIDE, "set -a")?))
-}
-
 fn in_pod(node: &Machine, script: &str) -> Result<String> {
     shell(node, &format!("{IN_POD} sh -euc '{script}'"))
 }
 
 fn wait_for_backup_of(node: &Machine, key: &str) -> Result<()> {
     let get = format!("e2d keys get {key} >/dev/null");
-    wait_for(TIMEOUT, &format!("a backup of {key}"), || with_settings(node, &get)).map(drop)
+    wait_for(TIMEOUT, &format!("a backup of {key}"), || shell(node, &get)).map(drop)
 }
 
 fn wait_for_healthy_agents(cluster: &Cluster) -> Result<()> {
     for node in &cluster.nodes {
-        wait_for(TIMEOUT, "a healthy agent", || with_settings(node, "e2d status --check"))?;
+        wait_for(TIMEOUT, "a healthy agent", || shell(node, "e2d status --check"))?;
     }
     Ok(())
 }
@@ -184,13 +180,13 @@ fn delete_and_undo(cluster: &Cluster) -> Result<()> {
     shell(node, "kubectl delete namespace shop")?;
     write_and_back_up(node, "deleted")?;
 
-    let refusal = with_settings(node, &undo).err().context("undo wrote through a read-only agent")?;
+    let refusal = shell(node, &undo).err().context("undo wrote through a read-only agent")?;
     ensure!(refusal.to_string().contains("--allow-writes"), "{refusal}");
     assert_eq!(shell(node, "kubectl get namespace shop --ignore-not-found")?, "");
 
     shell(node, block(GUIDE, "allowWrites=true")?)?;
     wait_for_healthy_agents(cluster)?;
-    with_settings(node, &undo)?;
+    shell(node, &undo)?;
     wait_for_shop(node)
 }
 
@@ -221,7 +217,7 @@ fn follow_runbook(cluster: &Cluster, time: Timestamp) -> Result<String> {
         bail!("the runbook has other blocks than this test executes");
     };
 
-    with_settings(&cluster.nodes[0], &format!("TIME={time}\n{export}"))?;
+    shell(&cluster.nodes[0], &format!("TIME={time}\n{export}"))?;
     cluster.distribute("/root/restore.db")?;
     cluster.on_all(stop)?;
 
@@ -253,7 +249,7 @@ fn check_backups_continue(cluster: &Cluster, marker: &str) -> Result<()> {
 
 fn check_history_of_first_epoch(node: &Machine) -> Result<()> {
     let flags = "--epoch 1 --encryption-config /etc/kubernetes/encryption/config.yaml";
-    let history = with_settings(node, &format!("control-plane history namespace/shop {flags}"))?;
+    let history = shell(node, &format!("control-plane history namespace/shop {flags}"))?;
     ensure!(history.contains("deleted"), "{history}");
     Ok(())
 }

@@ -1,0 +1,35 @@
+//! What people who know kops, kubectl and Terraform type, and our way to do it.
+
+use e2d_terminal::habits::Habit;
+
+pub(super) const HABITS: &[Habit] = &[
+    Habit::new(&["create", "new"], "`control-plane init` writes a cluster file, and `control-plane up` deploys it"),
+    Habit::new(&["apply", "update", "deploy", "edit", "scale"], "edit the cluster file, and run `control-plane up`"),
+    Habit::new(&["diff", "preview"], "use `control-plane plan`"),
+    Habit::new(&["destroy", "delete"], "`control-plane down` deletes the cluster, and keeps its backups"),
+    Habit::new(
+        &["upgrade"],
+        "set the new version in the cluster file, and run `control-plane up` and then `control-plane roll`",
+    ),
+    Habit::new(&["rolling-update", "rollout"], "use `control-plane roll`"),
+    Habit::new(&["validate"], "`control-plane config check` checks the file, and `control-plane doctor` the cluster"),
+    Habit::new(&["get", "describe"], "use `control-plane status` or `control-plane outputs`"),
+    Habit::new(&["export", "login"], "use `control-plane kubeconfig`"),
+    Habit::new(&["stop", "start"], "use `control-plane pause` and `control-plane resume`"),
+    Habit::new(&["backup"], "backups are continuous; `control-plane snapshot save` takes a snapshot now"),
+    Habit::new(
+        &["rollback", "snapshot restore"],
+        "`control-plane undo` restores some objects, and `control-plane restore` the whole cluster",
+    ),
+    Habit::new(&["-A", "--all-namespaces"], "without `--namespace`, this command shows all namespaces")
+        .only_with("summary"),
+    Habit::new(
+        &["-A", "--all-namespaces"],
+        "`control-plane history --summary` covers all namespaces, and prints the command that undoes each change",
+    )
+    .only_with("namespace"),
+    Habit::new(&["--name", "--stack"], "use `--cluster NAME`").only_with("cluster"),
+    Habit::new(&["--config", "--filename", "--state"], "for the cluster file, use `--file FILE`").only_with("file"),
+    Habit::new(&["--profile"], "set the variable AWS_PROFILE"),
+    Habit::new(&["--region"], "the cluster file sets the region").only_with("file"),
+];

@@ -1,0 +1,48 @@
+//! What people who know etcd and etcdctl type, and e2d's way to do it.
+
+use e2d_terminal::habits::Habit;
+
+const CONNECTION_FLAGS: &[&str] = &["--endpoints", "--endpoint", "--cacert", "--cert", "--key", "--user"];
+
+pub(super) const HABITS: &[Habit] = &[
+    Habit::new(&["start", "serve", "server", "init"], "`e2d run` runs etcd, and `e2d agent` backs up an existing one"),
+    Habit::new(&["stop"], "`systemctl stop e2d` stops this node, and `e2d pause` the whole cluster"),
+    Habit::new(
+        &["backup", "backups", "snapshot create"],
+        "backups are continuous; `e2d snapshot save` takes a snapshot now, and `e2d snapshot list` lists them",
+    ),
+    Habit::new(
+        &["snapshot restore"],
+        "use `e2d restore --into DIR` or `e2d restore --cluster`; for a snapshot file, use `e2d snapshot import FILE`",
+    ),
+    Habit::new(&["snapshot status"], "use `e2d snapshot show` or `e2d snapshot verify`"),
+    Habit::new(&["snapshot delete", "snapshot rm"], "`e2d snapshot prune` deletes the expired backups"),
+    Habit::new(&["endpoint", "health", "alarm", "check"], "use `e2d status` or `e2d doctor`"),
+    Habit::new(&["member"], "use `e2d members`"),
+    Habit::new(
+        &["members add", "members promote"],
+        "an empty node joins by itself while the cluster lacks a member; for more members, use `e2d resize`",
+    ),
+    Habit::new(&["move-leader"], "use `e2d step-down`, or `e2d take-over` on the new leader"),
+    Habit::new(&["logs", "events"], "`e2d why` shows the daemon's decisions, and `journalctl -u e2d` its log"),
+    Habit::new(
+        &["get", "put", "del", "watch", "txn", "lease", "user", "role", "auth", "compaction"],
+        "run `eval \"$(e2d env)\"`, and then use etcdctl; `e2d keys` reads past keys from the backups",
+    ),
+    Habit::new(
+        CONNECTION_FLAGS,
+        "this command uses the e2d on this machine, which --data-dir selects; only `e2d agent` takes etcdctl's flags",
+    )
+    .only_with("socket"),
+    Habit::new(CONNECTION_FLAGS, "only `e2d agent`, which backs up an existing etcd, takes etcdctl's flags"),
+    Habit::new(&["--initial-cluster"], "use `--required-cluster-size` and `--bootstrap-addrs`")
+        .only_with("bootstrap-addrs"),
+    Habit::new(&["--listen-client-urls", "--advertise-client-urls"], "use `--client-addr` and `--host`")
+        .only_with("client-addr"),
+    Habit::new(&["--listen-peer-urls", "--initial-advertise-peer-urls"], "use `--peer-addr` and `--host`")
+        .only_with("peer-addr"),
+    Habit::new(&["--rev"], "use `--revision`").only_with("revision"),
+    Habit::new(&["-f", "--follow"], "to follow the changes, use `--watch`; for a file of settings, `--config FILE`")
+        .only_with("watch"),
+    Habit::new(&["-f", "--file", "--config-file"], "for a file of settings, use `--config FILE`").only_with("config"),
+];
