@@ -38,6 +38,7 @@ jobs:
           - lifecycle
           - restore
           - serving
+          - scale
           - services
           - addons
           - recovery

@@ -94,6 +94,7 @@ pub(crate) enum Part {
     AwsIamAuthenticator,
     AwsLoadBalancerController,
     Helm,
+    Kwok,
     SealedSecrets,
     KubeProxy,
     Coredns,
@@ -242,6 +243,7 @@ pub(crate) fn install(workspace: &Workspace, part: Part) -> Result<Installed> {
         Part::PodIdentityWebhook => {
             built("pod-identity-webhook", "github.com/aws/amazon-eks-pod-identity-webhook", "called by tests, in a Pod")
         }
+        Part::Kwok => built("kwok", "sigs.k8s.io/kwok/cmd/kwok", "called by tests, as kubelets"),
         Part::AwsLoadBalancerController => {
             let package = "sigs.k8s.io/aws-load-balancer-controller/v3";
             built("aws-load-balancer-controller", package, "called by tests, in a Pod")

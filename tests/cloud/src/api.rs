@@ -5,12 +5,10 @@ use crate::launch::Launch;
 use crate::moto::Moto;
 use crate::query::{ApiError, Query};
 use crate::state::{REGION, Scope, State};
-use crate::{
-    Cloud, Element, Instance, InstanceState, Lifecycle, autoscaling, ec2, elb, eni, events, lock, network, refresh,
-};
+use crate::{Cloud, Element, Instance, Lifecycle, autoscaling, ec2, elb, eni, events, fleet, lock, network, refresh};
 use anyhow::{Context as _, Result};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use std::sync::{Mutex, Weak};
+use std::sync::Mutex;
 use std::time::Instant;
 
 const GROUP_TAG: &str = "aws:autoscaling:groupName";
@@ -35,6 +33,10 @@ impl Api {
 
         let moto = &mut *lock(&self.moto);
         ec2::admit(&lock(&self.state), query)?;
+        if let Some(response) = fleet::call(moto, &self.state, query)? {
+            return Ok(response);
+        }
+
         match query.get("Action") {
             "DeleteSecurityGroup" => ec2::delete_security_group(moto, query),
             "DescribeVpcs" | "DescribeSubnets" => {
@@ -197,7 +199,7 @@ impl Api {
         }
         let user_data = launch.as_ref().and_then(|launch| launch.data["UserData"].as_str());
         let user_data = BASE64_STANDARD.decode(user_data.unwrap_or(attribute.text("userData/value"))).ok();
-        let Scope { account, region } = state.conditions.scope();
+        let region = state.conditions.scope().region;
         // moto puts a whole batch in one random zone; AWS balances them.
         let peers = || state.instances.iter().filter(|peer| peer.group == group && peer.is_active());
         let zones = zones.iter().map(|zone| zone.replace(REGION, &region));
@@ -211,32 +213,15 @@ impl Api {
             state.transient_interfaces.push(interface.id.clone());
             primary = Some(interface);
         }
+        let address = primary.as_ref().map_or_else(|| Cloud::address(serial), |primary| Ok(primary.address))?;
         let mut instance = Instance {
-            id: id.into(),
-            group: group.into(),
-            address: primary.as_ref().map_or_else(|| Cloud::address(serial), |primary| Ok(primary.address))?,
             zone,
-            state: InstanceState::Running,
-            lifecycle: Lifecycle::PendingWait,
-            hook_results: Vec::new(),
-            booted: None,
-            exit: None,
-            account,
-            region,
-            launch_time: state.conditions.launch_time(),
             kind: launch.as_ref().and_then(Launch::instance_type).unwrap_or(item.text("instanceType")).into(),
-            launch,
+            launch: launch.map(Into::into),
             primary,
-            passes_health_check: false,
-            drained_at: None,
             user_data: user_data.context("user data is not base64")?,
-            listed: !state.conditions.launch_unlisted,
-            abandoned: false,
-            is_rebooting: false,
-            skip_os_shutdown: false,
-            interruption: None,
             actions,
-            host: Weak::new(),
+            ..Instance::new(id, group, address, &state.conditions)
         };
         instance.advance();
         state.instances.push(instance);

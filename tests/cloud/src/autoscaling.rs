@@ -109,6 +109,9 @@ pub(crate) fn describe_groups(state: &State, scope: &Scope, query: &Query, mut r
             found.for_each(|one| one.set("ProtectedFromScaleIn", known.text("ProtectedFromScaleIn")));
         }
         group.entry("Instances").children = members;
+        if let Some(fleet) = state.fleets.get(group.text(GROUP_NAME)) {
+            fleet.describe(group);
+        }
         if let Some(properties) = state.groups.get(group.text(GROUP_NAME)) {
             add_stack_properties(group, properties);
         }

@@ -3,7 +3,7 @@
 use crate::moto::Moto;
 use crate::query::{ApiError, Query};
 use crate::state::{Scope, State};
-use crate::{Element, Instance, InstanceState};
+use crate::{Element, Instance, InstanceState, fleet};
 use anyhow::{Result, bail};
 
 /// Parameter prefix of the values of the `instance-state-name` filter.
@@ -77,7 +77,7 @@ pub(crate) fn describe_instances(
     }
     let states = state_filter(query).map(|prefix| query.list(&prefix));
     let mut reservations = Vec::new();
-    for reservation in response.list("reservationSet") {
+    for reservation in response.list("reservationSet").iter().chain([&fleet::reservation(state, query)]) {
         for item in reservation.list("instancesSet") {
             let Some(instance) = find(item.text("instanceId")) else { continue };
             if states.as_ref().is_none_or(|states| states.contains(&instance.state.name())) {

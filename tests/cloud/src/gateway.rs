@@ -6,7 +6,7 @@ use crate::iam::{self, Access};
 use crate::query::{ApiError, Query};
 use crate::state::{OperatorFaults, Scope};
 use crate::vpc::sts;
-use crate::{Call, Element, Hold, Instance, access, events, imds, lag, lock, quotas, s3};
+use crate::{Call, Element, Hold, Instance, access, events, imds, lag, lock, quotas, rate_limit, s3};
 use anyhow::{Context as _, Result, bail};
 use camino::Utf8PathBuf;
 use e2d_testkit::S3Server;
@@ -126,6 +126,7 @@ impl Gateway {
         } else {
             admit_operator(&lock(&self.api.state).conditions.operator, service, &call)?;
         }
+        rate_limit::admit(&mut lock(&self.api.state), service, &access.action)?;
         lag::admit(&mut lock(&self.api.state), &query, &access)?;
         let response = self.dispatch(&scope, &query, &access, head, body).await;
         if caller.is_none() {
@@ -228,16 +229,12 @@ impl Gateway {
             state.requests.denied.insert(format!("{action} on {resource}"));
             return Err(denied(service));
         }
-        let (status, code) = match service {
-            "ec2" => (503, "RequestLimitExceeded"),
-            "autoscaling" => (400, "Throttling"),
-            _ => return Ok(()),
-        };
+        let Some(throttled) = rate_limit::error(service) else { return Ok(()) };
         let calls = state.calls.entry(caller.id.clone()).or_default();
         *calls += 1;
         if state.conditions.throttle_every.is_some_and(|every| calls.is_multiple_of(every)) {
             state.requests.throttled += 1;
-            return Err(ApiError::new(service, status, code, "Rate exceeded"));
+            return Err(throttled);
         }
         Ok(())
     }

@@ -106,6 +106,10 @@ pub(crate) fn run_all(
 
 fn run(api: &Api, network: &Network, directory: &Utf8Path, image: &Image, index: usize) -> Result<()> {
     let instance = lock(&api.state).instances[index].clone();
+    if instance.is_simulated {
+        return Ok(());
+    }
+
     let number = instance.address.octets()[3];
     // The namespace of the previous instance at this address may still exist.
     let namespace = wait_for(TIMEOUT, "the instance's address", || network.attach(number))?;

@@ -1,12 +1,13 @@
 //! An instance's EC2 state and Auto Scaling lifecycle.
 
-use crate::Host;
 use crate::launch::Launch;
 use crate::network::Interface;
+use crate::state::Scope;
+use crate::{Conditions, Host};
 use jiff::Timestamp;
 use std::net::Ipv4Addr;
 use std::process::ExitStatus;
-use std::sync::Weak;
+use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
 /// EC2 instance state, with EC2's codes.
@@ -129,7 +130,7 @@ pub struct Instance {
     pub(crate) account: String,
     pub(crate) region: String,
     pub(crate) launch_time: Timestamp,
-    pub(crate) launch: Option<Launch>,
+    pub(crate) launch: Option<Arc<Launch>>,
     /// The primary network interface, if the instance belongs to a stack.
     pub(crate) primary: Option<Interface>,
     pub(crate) passes_health_check: bool,
@@ -144,9 +145,43 @@ pub struct Instance {
     pub(crate) interruption: Option<Timestamp>,
     pub(crate) actions: Vec<Action>,
     pub(crate) host: Weak<Host>,
+    /// Whether the instance has no machine.
+    pub(crate) is_simulated: bool,
 }
 
 impl Instance {
+    pub(crate) fn new(id: &str, group: &str, address: Ipv4Addr, conditions: &Conditions) -> Self {
+        let Scope { account, region } = conditions.scope();
+        Self {
+            id: id.into(),
+            group: group.into(),
+            address,
+            zone: String::new(),
+            state: InstanceState::Running,
+            lifecycle: Lifecycle::PendingWait,
+            hook_results: Vec::new(),
+            booted: None,
+            exit: None,
+            user_data: Vec::new(),
+            account,
+            region,
+            launch_time: conditions.launch_time(),
+            launch: None,
+            primary: None,
+            passes_health_check: false,
+            drained_at: None,
+            kind: String::new(),
+            listed: !conditions.launch_unlisted,
+            abandoned: false,
+            is_rebooting: false,
+            skip_os_shutdown: false,
+            interruption: None,
+            actions: Vec::new(),
+            host: Weak::new(),
+            is_simulated: false,
+        }
+    }
+
     /// Id of the network interface, if the launch template names one.
     #[must_use]
     pub fn interface(&self) -> Option<&str> {
@@ -165,7 +200,8 @@ impl Instance {
         self.launch.as_ref().map(|launch| launch.version.as_str())
     }
 
-    pub(crate) fn dns_name(&self) -> String {
+    #[must_use]
+    pub fn dns_name(&self) -> String {
         format!("ip-{}.ec2.internal", self.address.to_string().replace('.', "-"))
     }
 
@@ -177,7 +213,7 @@ impl Instance {
 
     pub(crate) fn shut_down(&mut self) {
         if self.state != InstanceState::Terminated {
-            self.state = InstanceState::ShuttingDown;
+            self.state = if self.is_simulated { InstanceState::Terminated } else { InstanceState::ShuttingDown };
         }
         self.actions.clear();
     }

@@ -1,6 +1,7 @@
 //! The state that the emulator keeps beside moto's.
 
 use crate::eni::Eni;
+use crate::fleet::Fleet;
 use crate::ip_targets::IpTargets;
 use crate::network::Interface;
 use crate::refresh::Refresh;
@@ -10,7 +11,7 @@ use anyhow::{Context as _, Result};
 use jiff::Timestamp;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// moto's default account.
 pub(crate) const ACCOUNT: &str = "123456789012";
@@ -34,6 +35,7 @@ pub struct OperatorFaults {
 
 /// Injected faults and settings. Request faults outside `operator` apply only to requests from instances.
 #[derive(Clone, Debug, Default)]
+#[expect(clippy::struct_excessive_bools, reason = "independent faults")]
 pub struct Conditions {
     /// Services whose requests hang: `ec2`, `autoscaling`, `s3` or `imds`.
     pub outages: Vec<&'static str>,
@@ -45,6 +47,8 @@ pub struct Conditions {
     pub stale_reads: u32,
     /// Throttle every nth EC2 or Auto Scaling request of each instance.
     pub throttle_every: Option<u64>,
+    /// Limit the rate of every caller's EC2 and Auto Scaling requests.
+    pub limits_rates: bool,
     /// Maximum number of items in a `Describe` response.
     pub page_size: Option<usize>,
     /// IAM policy of the instance role; `None` allows everything.
@@ -103,7 +107,7 @@ pub struct Requests {
     pub counts: BTreeMap<String, u64>,
     /// Denied requests, as `action on resource`.
     pub denied: BTreeSet<String>,
-    /// Throttled requests.
+    /// Throttled requests, including the operator's.
     pub throttled: u64,
     /// Requests for a page after the first.
     pub paged: u64,
@@ -126,6 +130,10 @@ pub(crate) struct State {
     pub(crate) calls: BTreeMap<String, u64>,
     /// Reads since the last write, by subject, while `stale_reads` is set.
     pub(crate) reads: BTreeMap<String, u32>,
+    /// When each action's token bucket will have refilled.
+    pub(crate) buckets_full_at: BTreeMap<String, Instant>,
+    /// The simulated groups by name.
+    pub(crate) fleets: BTreeMap<String, Fleet>,
     pub(crate) log: Vec<Call>,
     /// Resources that CloudFormation or the load balancer API has created and not deleted.
     pub(crate) resources: Vec<Resource>,

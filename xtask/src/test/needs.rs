@@ -164,6 +164,7 @@ const NEEDS: &[(Need, &[Tests])] = &[
     (Need::Part(Part::Dnsmasq), &[STOCK]),
     (Need::Part(Part::PodIdentityWebhook), &[SERVING, ("control-plane::nodes", "pod_identity::")]),
     (Need::Part(Part::AwsLoadBalancerController), &[("e2d-tests-stack::netns", "serving::services::")]),
+    (Need::Part(Part::Kwok), &[("e2d-tests-stack::netns", "slow::scale::")]),
     (Need::Part(Part::KubeProxy), &[PODS, WORKLOADS, SERVING]),
     (Need::Part(Part::Coredns), &[PODS, NODES, WORKLOADS, SERVING]),
     (Need::Part(Part::MetricsServer), &[WORKLOADS]),

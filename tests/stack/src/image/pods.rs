@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 
 const CONTROLLER_IMAGES: [&str; 3] = ["kube-proxy", "coredns", "pod-identity-webhook"];
 const WORKER_IMAGES: [&str; 4] = ["kube-proxy", "coredns", "traefik", "aws-iam-authenticator"];
+const LOCAL: [&str; 4] = ["kube-proxy", "coredns", "traefik", "pod-identity-webhook"];
 /// The add-ons that have no local image.
 const DISABLED: [&str; 9] = [
     "aws-vpc-cni",
@@ -27,6 +28,12 @@ const DISABLED: [&str; 9] = [
 const LOAD_BALANCER_IMAGE: &str = "aws-load-balancer-controller";
 
 impl Account {
+    /// Disables every add-on that runs Pods.
+    pub fn disable_addon_pods(&self) -> Result<()> {
+        let enabled: Value = LOCAL.into_iter().chain(DISABLED).map(|name| (name, false)).collect();
+        self.set_cluster_fields(&json!({"addons": {"enabled": enabled}}))
+    }
+
     /// After [`Account::use_local_parts`], turns on `load_balancer_services` with the local image.
     pub fn use_load_balancer_controller(&self) -> Result<()> {
         fs_err::write(self.path().join(LOAD_BALANCER_IMAGE), "")?;
@@ -81,14 +88,13 @@ pub(super) fn files(host: &Host) -> Result<Vec<(&'static str, String)>> {
 
 /// Returns a cluster's `addons` section that uses the local images, and disables the add-ons without one.
 pub(crate) fn addons() -> Value {
-    let local = ["kube-proxy", "coredns", "traefik", "pod-identity-webhook"];
     let command = |object: &str, container: &str, command: &[&str]| {
         let spec = json!({"containers": [{"name": container, "command": command}]});
         json!({"object": object, "merge": {"spec": {"template": {"spec": spec}}}})
     };
     json!({
         "enabled": DISABLED.into_iter().map(|name| (name, false)).collect::<Value>(),
-        "images": local.into_iter().map(|name| (name, format!("localhost/{name}:test"))).collect::<Value>(),
+        "images": LOCAL.into_iter().map(|name| (name, format!("localhost/{name}:test"))).collect::<Value>(),
         "dns_upstreams": [Cloud::RESOLVER],
         "patches": [
             {"object": "Deployment kube-system/coredns-autoscaler", "merge": {"spec": {"replicas": 0}}},

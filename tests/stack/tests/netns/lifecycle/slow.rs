@@ -3,6 +3,7 @@
 mod kernel;
 mod procedures;
 mod region_loss;
+mod scale;
 mod serving;
 mod stock;
 
