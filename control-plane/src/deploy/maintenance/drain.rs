@@ -11,7 +11,7 @@ use k8s_openapi::api::core::v1::Pod;
 use kube::api::{Api, DeleteParams, ListParams, Preconditions};
 use kube::{Client, ResourceExt as _};
 use serde_json::json;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
@@ -34,11 +34,8 @@ pub(super) async fn drain(client: &Client, nodes: &[String], removal: Removal, t
     let mut progress = Progress::start();
     while !pods.is_empty() {
         // Ask again in every round, because a disruption budget may have refused the last eviction.
-        let states = concurrent::try_all(pods.iter().map(|pod| remove(client, pod, removal))).await?;
-        let mut remaining = Vec::new();
-        for (pod, state) in pods.iter().zip(states) {
-            remaining.push(format!("{}/{} ({state})", pod.namespace().unwrap_or_default(), pod.name_any()));
-        }
+        let removals = by_owner(&pods).map(|replicas| remove_in_turn(client, replicas, removal));
+        let remaining = concurrent::try_all(removals).await?.concat();
 
         let message = format!("waiting for Pod {}", summarize(&remaining));
         let may_leave_pods = removal == Removal::Delete && progress.elapsed() >= timeout.min(DELETE_TIMEOUT);
@@ -82,6 +79,27 @@ async fn running_on(client: &Client, node: &str) -> Result<Vec<Pod>> {
 fn is_movable(pod: &Pod) -> bool {
     !pod.annotations().contains_key("kubernetes.io/config.mirror")
         && !pod.owner_references().iter().any(|owner| owner.kind == "DaemonSet" && owner.controller == Some(true))
+}
+
+/// Groups the Pods that are likely to share a disruption budget. Concurrent evictions conflict over its status, and
+/// the API server then delays each by half a second.
+fn by_owner(pods: &[Pod]) -> impl Iterator<Item = Vec<&Pod>> {
+    let mut groups = BTreeMap::<_, Vec<_>>::new();
+    for pod in pods {
+        let owner = pod.owner_references().first().map(|owner| &owner.name);
+        groups.entry((pod.namespace(), owner)).or_default().push(pod);
+    }
+    groups.into_values()
+}
+
+/// Returns each Pod's name, with the reason why it is still there.
+async fn remove_in_turn(client: &Client, pods: Vec<&Pod>, removal: Removal) -> Result<Vec<String>> {
+    let mut remaining = Vec::new();
+    for pod in pods {
+        let state = remove(client, pod, removal).await?;
+        remaining.push(format!("{}/{} ({state})", pod.namespace().unwrap_or_default(), pod.name_any()));
+    }
+    Ok(remaining)
 }
 
 /// Requests the removal of a Pod, and returns why it is still there.
