@@ -4,6 +4,7 @@ pub mod identities;
 mod informer;
 pub mod kubeadm;
 mod machine;
+pub mod tutorial;
 mod workload;
 mod writer;
 

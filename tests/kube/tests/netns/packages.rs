@@ -5,7 +5,7 @@ mod upgrades;
 
 use anyhow::{Context, Result, ensure};
 use e2d_testkit::{Parts, Process, blocks, run_command, wait_for};
-use e2d_tests_kube::Machine;
+use e2d_tests_kube::{Machine, tutorial};
 use std::process::Command;
 use std::time::Duration;
 
@@ -109,6 +109,25 @@ fn bundle_serves_backs_up_and_restores() -> Result<()> {
     let values = with_bundle_running(&machine, &restore, "./etcdctl get --prefix k/ --print-value-only")?;
     ensure!(values == "snapshot\ndelta", "{values}");
     machine.passed()
+}
+
+fn follow_tutorial(page: &str) -> Result<()> {
+    let machine = bare_machine("tutorial")?;
+    // The output would otherwise have the name of the host.
+    shell(&machine, "systemctl set-environment E2D_NAME=n1")?;
+
+    tutorial::follow(page, |block| shell(&machine, block))?;
+    machine.passed()
+}
+
+#[test]
+fn the_agent_tutorial_recovers_a_key_and_a_lost_etcd() -> Result<()> {
+    follow_tutorial("docs/tutorials/agent.md")
+}
+
+#[test]
+fn the_machine_tutorial_recovers_a_lost_disk_and_a_bad_write() -> Result<()> {
+    follow_tutorial("docs/tutorials/machines.md")
 }
 
 /// Installs the RPM into an empty root, adds only the shared libraries that e2d links to, and runs it there.

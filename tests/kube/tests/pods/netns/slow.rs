@@ -4,3 +4,4 @@ mod copies;
 mod day_two;
 mod healing;
 mod takeover;
+mod tutorial;

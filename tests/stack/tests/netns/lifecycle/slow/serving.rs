@@ -3,6 +3,7 @@
 mod api_load_balancer;
 mod company;
 mod services;
+mod tutorial;
 
 use super::{BASELINE, Steps};
 use anyhow::{Context as _, Result, ensure};

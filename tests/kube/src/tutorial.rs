@@ -1,0 +1,53 @@
+//! Runs a tutorial's commands, and checks the output that it shows.
+//!
+//! A `text` block right after an `sh` block is that block's output. It may leave lines out, and marks that with `…`.
+//! With `UPDATE_GOLDEN=1`, an empty or outdated one is replaced with the real output.
+
+use anyhow::{Context as _, Result, ensure};
+use e2d_testkit::repository_path;
+
+const COMMANDS: &str = "\n```sh\n";
+const OUTPUT: &str = "\n\n```text\n";
+const FENCE: &str = "```";
+/// Like the words that contain a digit, these differ between runs.
+const VARYING_WORDS: [&str; 11] = ["…", "B", "KiB", "MiB", "GiB", "ms", "s", "min", "leader", "follower", "voter"];
+
+/// Passes each block to `run`, which must stop at the first failing command, and return its stdout.
+///
+/// Each block gets a new shell, in which the `export` lines of the earlier blocks are repeated.
+pub fn follow(path: &str, mut run: impl FnMut(&str) -> Result<String>) -> Result<()> {
+    let page = fs_err::read_to_string(repository_path(path))?;
+    let may_update = std::env::var_os("UPDATE_GOLDEN").is_some();
+    let mut sections: Vec<String> = page.split(COMMANDS).map(str::to_owned).collect();
+    ensure!(sections.len() > 1, "{path} has no commands");
+
+    let mut preamble = vec!["set +x; exec 2>&1"];
+    for (index, section) in page.split(COMMANDS).enumerate().skip(1) {
+        let (commands, rest) = section.split_once(FENCE).context("a block is not closed")?;
+        let printed = run(&format!("{}\n{commands}", preamble.join("\n")))?;
+        preamble.extend(commands.lines().filter(|line| line.starts_with("export ")));
+
+        let Some((shown, prose)) = rest.strip_prefix(OUTPUT).and_then(|rest| rest.split_once(FENCE)) else { continue };
+        let outdated = outdated_line(shown, &printed);
+        if outdated.is_some() || shown.is_empty() {
+            ensure!(may_update, "{path} shows {outdated:?}, but\n{commands}printed:\n{printed}");
+            sections[index] = format!("{commands}{FENCE}{OUTPUT}{}\n{FENCE}{prose}", printed.trim_end());
+            fs_err::write(repository_path(path), sections.join(COMMANDS))?;
+        }
+    }
+    Ok(())
+}
+
+/// Returns the first shown line whose stable words were not printed together.
+fn outdated_line<'a>(shown: &'a str, printed: &str) -> Option<&'a str> {
+    let printed = stable_words(printed);
+    shown.lines().find(|line| {
+        let words = stable_words(line);
+        !words.is_empty() && !printed.windows(words.len()).any(|window| window == words)
+    })
+}
+
+fn stable_words(text: &str) -> Vec<&str> {
+    let words = text.split_whitespace().map(|word| word.trim_matches(['(', ')', ',', ';', '.']));
+    words.filter(|word| !word.contains(|c: char| c.is_ascii_digit()) && !VARYING_WORDS.contains(word)).collect()
+}
