@@ -40,6 +40,8 @@ pub(crate) struct SourceConfig {
     /// `None` means the system's CAs.
     pub(crate) ca_cert: Option<Utf8PathBuf>,
     pub(crate) client: Option<KeyPair>,
+    /// Whether `--kubeadm` chose all TLS files, so that the user passed none of their paths.
+    pub(crate) has_kubeadm_files: bool,
     pub(crate) user: Option<(String, Password)>,
     pub(crate) dial_timeout: Duration,
     pub(crate) command_timeout: Duration,

@@ -1,6 +1,7 @@
 //! Why the agent cannot use etcd, and what to do about it.
 
 use crate::code::Code;
+use crate::config::agent::SourceConfig;
 use e2d_etcd::client::{CallError, Kind};
 use e2d_terminal::exit::{Exit, Failure};
 
@@ -10,12 +11,17 @@ pub(crate) struct SourceError {
     code: Code,
     message: String,
     is_permanent: bool,
+    blames_kubeadm: bool,
 }
 
 impl SourceError {
     pub(super) fn new(code: Code, message: String) -> Self {
         let may_clear = matches!(code, Code::SourceUnreachable | Code::SourceNoLeader | Code::SourceMembersDisagree);
-        Self { code, message, is_permanent: !may_clear }
+        Self { code, message, is_permanent: !may_clear, blames_kubeadm: false }
+    }
+
+    pub(super) fn of_tls_files(config: &SourceConfig, message: String) -> Self {
+        Self { blames_kubeadm: config.has_kubeadm_files, ..Self::new(Code::SourceTlsFailed, message) }
     }
 
     /// Combines the errors of all endpoints under the most specific code. It is permanent only if all of them are.
@@ -28,6 +34,7 @@ impl SourceError {
             code: specific.unwrap_or(Code::SourceUnreachable),
             message: messages.join("; "),
             is_permanent: errors.iter().all(Self::is_permanent),
+            blames_kubeadm: errors.iter().any(|error| error.blames_kubeadm),
         }
     }
 
@@ -42,6 +49,10 @@ impl SourceError {
 
     pub(crate) fn hint(&self) -> String {
         let hint = match self.code {
+            Code::SourceTlsFailed if self.blames_kubeadm => {
+                "run the agent as root on a control plane node of kubeadm, or set --kubeadm-dir; \
+                 for another etcd, replace --kubeadm with --endpoints"
+            }
             Code::SourceTlsFailed => "check --cacert, --cert, --key, and the scheme and host in --endpoints",
             Code::SourceAuthFailed => "check --user and its password",
             Code::SourcePermissionDenied => {

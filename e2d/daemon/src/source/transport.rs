@@ -39,7 +39,7 @@ pub(super) async fn dial_protocol(
     alpn: &[u8],
 ) -> Result<Stream, SourceError> {
     let tls = endpoint.uses_tls().then(|| tls_config(config)).transpose();
-    let tls = tls.map_err(|message| SourceError::new(Code::SourceTlsFailed, message))?;
+    let tls = tls.map_err(|message| SourceError::of_tls_files(config, message))?;
 
     let stream = timeout(config.dial_timeout, Box::pin(handshake(endpoint, tls, alpn))).await;
     stream.unwrap_or_else(|_| Err(io::ErrorKind::TimedOut.into())).map_err(|error| explain(config, endpoint, &error))

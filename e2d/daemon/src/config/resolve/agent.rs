@@ -91,12 +91,7 @@ impl Reader<'_> {
 
         let defaults = self.default_access()?;
         let (ca_cert, client) = (ca_cert?, client?);
-        if ca_cert.is_none() {
-            self.check_kubeadm_files(&defaults.ca_cert)?;
-        }
-        if client.is_none() {
-            self.check_kubeadm_files(defaults.client.iter().flat_map(|pair| [&pair.cert, &pair.key]))?;
-        }
+        let has_kubeadm_files = defaults.ca_cert.is_some() && ca_cert.is_none() && client.is_none();
         let ca_cert = ca_cert.or(defaults.ca_cert);
         let client = client.or(defaults.client);
 
@@ -112,21 +107,11 @@ impl Reader<'_> {
             endpoints,
             ca_cert,
             client,
+            has_kubeadm_files,
             user: user?,
             dial_timeout: dial_timeout?.0,
             command_timeout: command_timeout?.0,
         })
-    }
-
-    /// Blames `--kubeadm` for a missing file, because the user has not passed its path.
-    fn check_kubeadm_files<'p>(&mut self, paths: impl IntoIterator<Item = &'p camino::Utf8PathBuf>) -> Read<()> {
-        let Some(missing) = paths.into_iter().find(|path| matches!(path.try_exists(), Ok(false))) else {
-            return Ok(());
-        };
-
-        let hint = "run the agent on a control plane node of kubeadm, or set --kubeadm-dir; \
-            for another etcd, replace --kubeadm with --endpoints";
-        self.refuse(&own::KUBEADM.decl, &format!("{missing} does not exist"), hint)
     }
 
     fn default_access(&mut self) -> Read<kubeadm::Access> {
