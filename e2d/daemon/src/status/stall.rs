@@ -6,8 +6,8 @@ use e2d_core::base::code::Code;
 use e2d_core::base::time::Moment;
 use std::time::Duration;
 
-const FIRST_WARNING_AFTER: Duration = Duration::from_secs(8);
-const REPEAT_INTERVAL: Duration = Duration::from_mins(5);
+pub(crate) const FIRST_WARNING_AFTER: Duration = Duration::from_secs(8);
+pub(crate) const REPEAT_INTERVAL: Duration = Duration::from_mins(5);
 
 /// These waits were requested, end at a known time, or wait for a transfer.
 const EXPECTED_WAITS: [Code; 6] = [

@@ -242,6 +242,7 @@ mod slow {
             "PruneFailed",
             "DrillFailed",
             "ContinuityUnknown",
+            "WriterLeaseFailed",
         ];
 
         let gate =

@@ -9,6 +9,7 @@ use crate::engine::poller::StorePoll;
 use crate::engine::progress::{self, DeltaProgress};
 use crate::journal::Topic;
 use crate::source::{Connection, Observation};
+use crate::status::stall;
 use e2d_agent::continuity::{Compared, Comparison, Discontinuity, Finding, Method};
 use e2d_agent::lease::Response;
 use e2d_agent::lineage::Recorded;
@@ -85,6 +86,23 @@ impl Driver {
     pub(super) fn on_lease_response(&mut self, response: Response) {
         self.read_clock();
         self.agent.on_lease_response(response);
+    }
+
+    /// Without the lease, no action is planned whose failure would be logged.
+    pub(super) fn log_lease_failure(&mut self) {
+        let reason = e2d_agent::Code::WriterLeaseFailed.to_string();
+        let Some(problem) = self.agent.problems().into_iter().find(|problem| problem.reason == reason) else {
+            self.lease_warning_due = None;
+            return;
+        };
+
+        let now = self.agent.world.now;
+        let due = self.lease_warning_due.get_or_insert(now + stall::FIRST_WARNING_AFTER);
+        if now >= *due {
+            *due = now + stall::REPEAT_INTERVAL;
+            let hint = "run `e2d doctor`, which tests the backup store";
+            tracing::warn!(error = problem.message, hint, reason, "cannot back up etcd; retrying");
+        }
     }
 
     pub(super) fn on_pruned(&mut self, result: Result<(), String>) {

@@ -31,7 +31,22 @@ fn a_store_that_is_too_full_for_the_lease_is_pruned() -> Result<()> {
     cluster.start_agent(1, &[NO_DRILLS, "--snapshot-interval=5s", "--snapshot-keep=1m"])?;
 
     cluster.wait_for_backup_of("key", "while full")?;
-    cluster.finish(&LogGate::new())
+    cluster.finish(&LogGate::new().allow("WriterLeaseFailed", "the store is full"))
+}
+
+#[test]
+fn an_agent_that_starts_on_a_full_store_warns() -> Result<()> {
+    let mut cluster = Setup::new("agent_full_at_start", 1).store(Store::Bucket).plain()?;
+    cluster
+        .base
+        .s3_proxy()?
+        .set_handler(|request| if request.method() == "PUT" { ProxyAction::Reject(507) } else { ProxyAction::Pass });
+
+    cluster.start_agent(1, &[NO_DRILLS])?;
+
+    wait_for_text(WAIT_TIMEOUT, "which tests the backup store", || cluster.agent_log(1))?;
+    cluster.kill_agent(1);
+    cluster.finish(&LogGate::new().allow("WriterLeaseFailed", "the store is full"))
 }
 
 #[test]
