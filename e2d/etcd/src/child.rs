@@ -136,7 +136,7 @@ pub enum FindError {
 /// this `--data-dir`, and then the database lock.
 pub fn user_of(data_dir: &Utf8Path) -> io::Result<Option<User>> {
     if let Some(record) = ProcessRecord::load(&datadir::state_dir(data_dir))?
-        && let Some((identity, pidfd)) = process_of(&record)?
+        && let Some((identity, pidfd)) = process_of(&record, data_dir)?
         && !process::has_exited(&pidfd)
     {
         return Ok(Some(User::Process(identity.pid())));
@@ -145,11 +145,14 @@ pub fn user_of(data_dir: &Utf8Path) -> io::Result<Option<User>> {
 }
 
 /// Returns the identity and a pidfd of the recorded process if it still exists, possibly as a zombie.
-fn process_of(record: &ProcessRecord) -> io::Result<Option<(Identity, OwnedFd)>> {
+fn process_of(record: &ProcessRecord, data_dir: &Utf8Path) -> io::Result<Option<(Identity, OwnedFd)>> {
     let identity = match record.identity {
         Some(identity) => Some(identity),
         None => process::with_environment(RUN_VARIABLE, &record.run.to_string())?,
     };
+
+    // A copy of a data directory has the record of the original's process.
+    let identity = identity.filter(|identity| !process::runs_elsewhere(identity.pid(), data_dir));
     let Some(identity) = identity else { return Ok(None) };
     Ok(identity.reopen()?.map(|pidfd| (identity, pidfd)))
 }
@@ -258,7 +261,7 @@ pub fn find(data_dir: &Utf8Path) -> Result<Found, FindError> {
     };
 
     let mut exit_status = None;
-    if let Some((identity, pidfd)) = process_of(&record).map_err(record_error)? {
+    if let Some((identity, pidfd)) = process_of(&record, data_dir).map_err(record_error)? {
         if record.identity.is_none() {
             record.save_identity(identity, &state_dir);
         }
@@ -493,7 +496,7 @@ mod tests {
         drop(child);
         // The environment is not visible in `/proc` during `exec`, so wait for it. A real e2d would not restart that
         // quickly.
-        let is_seen = || process_of(&ProcessRecord::load(&home).unwrap().unwrap()).unwrap().is_some();
+        let is_seen = || process_of(&ProcessRecord::load(&home).unwrap().unwrap(), data_dir).unwrap().is_some();
         tokio::time::timeout(Duration::from_secs(30), async {
             while !is_seen() {
                 tokio::task::yield_now().await;

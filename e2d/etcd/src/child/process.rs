@@ -3,7 +3,7 @@
 //! A process is identified by boot ID, PID and start time. PIDs are reused, but not within one clock tick.
 
 use super::User;
-use camino::Utf8Path;
+use camino::{Utf8Path, Utf8PathBuf};
 use e2d_core::base::id::Digest;
 use rustix::event::{PollFd, PollFlags, Timespec};
 use rustix::io::Errno;
@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use std::fs::TryLockError;
 use std::io;
 use std::os::fd::{AsFd, OwnedFd};
+use std::os::unix::fs::MetadataExt as _;
 
 /// Uniquely identifies a process, even across PID reuse and reboots.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -100,19 +101,7 @@ pub(super) fn with_environment(name: &str, value: &str) -> io::Result<Option<Ide
 /// Checks both command lines and the database lock: a starting etcd does not hold the lock yet, and a process in
 /// another PID namespace is not visible.
 pub(super) fn user_of(data_dir: &Utf8Path) -> io::Result<Option<User>> {
-    let data_dir_flag = format!("--data-dir={data_dir}").into_bytes();
-    let uses_data_dir = |pid| {
-        let line = std::fs::read(format!("/proc/{pid}/cmdline")).unwrap_or_default();
-        let args: Vec<&[u8]> = line.split(|&b| b == 0).collect();
-        let is_etcd = args.first().is_some_and(|binary| binary.ends_with(b"etcd"));
-
-        // etcd accepts `--data-dir DIR` and `--data-dir=DIR`, each with one dash or two.
-        let has_split_flag = args
-            .windows(2)
-            .any(|pair| matches!(pair[0], b"--data-dir" | b"-data-dir") && pair[1] == data_dir.as_str().as_bytes());
-        let is_joined_flag = |arg: &&[u8]| *arg == data_dir_flag || Some(*arg) == data_dir_flag.get(1..);
-        is_etcd && (has_split_flag || args.iter().any(is_joined_flag))
-    };
+    let uses_data_dir = |pid| data_dir_of(pid).is_some_and(|path| path == data_dir) && !runs_elsewhere(pid, data_dir);
     if let Some(pid) = pids()?.find(|&pid| uses_data_dir(pid)) {
         return Ok(Some(User::Process(pid)));
     }
@@ -130,6 +119,34 @@ pub(super) fn user_of(data_dir: &Utf8Path) -> io::Result<Option<User>> {
         Err(TryLockError::WouldBlock) => Ok(Some(User::Unseen)),
         Err(TryLockError::Error(e)) => Err(e),
     }
+}
+
+/// Whether a process is certainly the etcd of another directory: the original of a copy, or the same path in a container.
+pub(super) fn runs_elsewhere(pid: i32, data_dir: &Utf8Path) -> bool {
+    let Some(path) = data_dir_of(pid).filter(|path| path.is_absolute()) else { return false };
+
+    match (std::fs::metadata(format!("/proc/{pid}/root{path}")), data_dir.metadata()) {
+        (Ok(theirs), Ok(ours)) => (theirs.dev(), theirs.ino()) != (ours.dev(), ours.ino()),
+        _ => false,
+    }
+}
+
+/// Returns the data directory on the command line of an etcd process.
+fn data_dir_of(pid: i32) -> Option<Utf8PathBuf> {
+    let line = std::fs::read(format!("/proc/{pid}/cmdline")).ok()?;
+    let line = String::from_utf8_lossy(&line);
+    let mut arguments = line.split('\0');
+    arguments.next().filter(|binary| binary.ends_with("etcd"))?;
+
+    // etcd accepts `--data-dir DIR` and `--data-dir=DIR`, each with one dash or two. The last one counts.
+    let mut path = None;
+    while let Some(argument) = arguments.next() {
+        let mut parts = argument.splitn(2, '=');
+        if matches!(parts.next(), Some("--data-dir" | "-data-dir")) {
+            path = parts.next().or_else(|| arguments.next());
+        }
+    }
+    path.map(Into::into)
 }
 
 pub(super) fn digest(args: &[String]) -> Digest {
