@@ -67,15 +67,29 @@ impl Service {
     }
 }
 
-/// Returns the service that [`UNIT_VARIABLE`] names. Otherwise returns the only one that is configured or has run,
-/// unless the user has selected a node or a backup store, or `./data` is a node's data directory.
-pub fn find(has_selection: bool) -> Result<Option<Service>, FindError> {
+/// What the user's flags and variables select.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[non_exhaustive]
+pub enum Selection {
+    Nothing,
+    /// Other settings, such as a backup store. They can be combined with a service's, but only on request.
+    Settings,
+    /// A data directory, a socket or a configuration file. A service's variables could override the latter.
+    Node,
+}
+
+/// Returns the service that [`UNIT_VARIABLE`] names, unless the user has selected a node. Otherwise returns the only one
+/// that is configured or has run, unless the user has selected anything, or `./data` is a node's data directory.
+pub fn find(selection: Selection) -> Result<Option<Service>, FindError> {
+    if selection == Selection::Node {
+        return Ok(None);
+    }
     if let Some(name) = std::env::var(UNIT_VARIABLE).ok().filter(|name| !name.is_empty()) {
         let unit = UNITS.iter().find(|unit| unit.name == name.trim_end_matches(".service"));
         let unit = unit.ok_or(FindError::UnknownUnit(name))?;
         return Ok(Some(unit.service(unit.read_settings()?)));
     }
-    if has_selection || is_data_dir("data") {
+    if selection == Selection::Settings || is_data_dir("data") {
         return Ok(None);
     }
 
@@ -89,8 +103,25 @@ pub fn find(has_selection: bool) -> Result<Option<Service>, FindError> {
     if found.len() > 1 { Err(FindError::Ambiguous) } else { Ok(found.pop()) }
 }
 
+/// A failed start leaves only a lock file, which does not count.
 fn is_data_dir(path: &str) -> bool {
-    ["e2d", "member"].iter().any(|entry| Path::new(path).join(entry).is_dir())
+    let path = Path::new(path);
+    let has_state = match path.join("e2d").read_dir() {
+        Ok(entries) => entries.flatten().any(|entry| entry.file_name() != "lock"),
+        // Another user's node.
+        Err(_) => path.join("e2d").is_dir(),
+    };
+    has_state || path.join("member").is_dir()
+}
+
+/// Warns about the lines in the services' files that a shell would accept, but systemd ignores.
+pub fn warn_about_exports() {
+    for path in UNITS.iter().flat_map(|unit| unit.environment_files) {
+        let text = std::fs::read_to_string(path).unwrap_or_default();
+        if let Some(index) = text.lines().position(|line| line.trim_start().starts_with("export ")) {
+            crate::output::note(&format!("warning: systemd ignores {path}:{}; remove `export`", index + 1));
+        }
+    }
 }
 
 impl Unit {

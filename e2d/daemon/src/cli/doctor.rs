@@ -1,7 +1,7 @@
 //! `e2d doctor`.
 
 mod agent;
-mod settings;
+pub(super) mod settings;
 
 use super::RunArgs;
 use super::code::Code;

@@ -9,7 +9,7 @@ use super::root::Root;
 use crate::config::key::Decl;
 use crate::config::keys;
 use clap::ArgMatches;
-use e2d_terminal::installed::{self, SUPERVISOR_UNIT, Service, UNIT_VARIABLE};
+use e2d_terminal::installed::{self, SUPERVISOR_UNIT, Selection, Service, UNIT_VARIABLE};
 use std::convert::Infallible;
 use std::ffi::OsString;
 use std::io;
@@ -17,10 +17,9 @@ use std::os::unix::process::CommandExt as _;
 use std::path::Path;
 use std::process::Command;
 
-/// The settings that select a node or a backup store.
-const SELECTORS: [&str; 3] = ["config", "data-dir", "snapshot-url"];
-/// The IDs of the flags with which a client command selects them.
-const SELECTOR_FLAGS: [&str; 4] = ["config", "data_dir", "snapshot_url", "socket"];
+/// The IDs of the flags that select a node.
+const NODE_FLAGS: [&str; 4] = ["config", "data-dir", "data_dir", "socket"];
+const LOG_FLAGS: [&str; 3] = ["log-format", "log-level", "verbose"];
 /// These commands also work where no daemon has been set up.
 const STANDALONE_COMMANDS: [&str; 3] = ["doctor", "env", "generate"];
 
@@ -29,11 +28,6 @@ const RUNUSER: &str = "/usr/sbin/runuser";
 
 /// Replaces this process if the command is to use an installed service. Only the `e2d` binary may call this.
 pub fn adopt_installed_service(arguments: &[OsString]) -> Result<(), Failure> {
-    let is_selected_by_variable = keys::all().filter(|key| SELECTORS.contains(&key.name)).any(is_in_environment);
-    if matches!(installed::find(is_selected_by_variable), Ok(None)) {
-        return Ok(());
-    }
-
     // `execute` reports a usage error.
     let mut root = Root::command();
     let Ok(matches) = root.try_get_matches_from_mut(arguments) else { return Ok(()) };
@@ -46,7 +40,12 @@ pub fn adopt_installed_service(arguments: &[OsString]) -> Result<(), Failure> {
         return Ok(());
     }
 
-    match installed::find(is_selected_by_variable || is_selected_by_flag(flags)) {
+    let selection = flags.ids().map(|id| selection_by_flag(id.as_str())).fold(selection_by_variables(), Selection::max);
+    if selection == Selection::Nothing {
+        installed::warn_about_exports();
+    }
+
+    match installed::find(selection) {
         Ok(None) => Ok(()),
         Ok(Some(service)) => {
             let Err(error) = execute_with(&service, name, &arguments[1..]);
@@ -73,10 +72,27 @@ fn is_in_environment(key: &Decl) -> bool {
     key.variables().any(|name| std::env::var_os(name).is_some_and(|value| !value.is_empty()))
 }
 
-/// `doctor` takes the flags of `run`, any of which describes a daemon other than the service.
-fn is_selected_by_flag(flags: &ArgMatches) -> bool {
-    let daemon_flags = keys::all().filter(|key| key.name != keys::VERBOSE.decl.name).flat_map(Decl::flags);
-    daemon_flags.chain(SELECTOR_FLAGS).any(|selector| flags.ids().any(|id| id == selector))
+fn selection_by_variables() -> Selection {
+    if is_in_environment(&keys::CONFIG.decl) || is_in_environment(&keys::DATA_DIR.decl) {
+        Selection::Node
+    } else if is_in_environment(&keys::SNAPSHOT_URL.decl) {
+        Selection::Settings
+    } else {
+        Selection::Nothing
+    }
+}
+
+/// `doctor` takes the flags of `run`, which describe a daemon other than the service.
+fn selection_by_flag(id: &str) -> Selection {
+    let is_daemon_flag = !LOG_FLAGS.contains(&id) && keys::all().flat_map(Decl::flags).any(|flag| flag == id);
+
+    if NODE_FLAGS.contains(&id) {
+        Selection::Node
+    } else if is_daemon_flag || id == "snapshot_url" {
+        Selection::Settings
+    } else {
+        Selection::Nothing
+    }
 }
 
 fn execute_with(service: &Service, name: &str, arguments: &[OsString]) -> io::Result<Infallible> {

@@ -125,6 +125,9 @@ impl StoreArgs {
         let site = config::parse_site(&given)?;
         super::print_warnings(&given);
         if is_named {
+            if self.snapshot_url.is_none() {
+                warn_about_other_store(&self.site.socket_path(&site), &site.store).await;
+            }
             return Ok(site);
         }
         match rpc::status(&self.site.socket_path(&site)).await {
@@ -132,6 +135,20 @@ impl StoreArgs {
             // The daemon is unreachable, so only the configuration is available.
             Err(_) => Ok(site),
         }
+    }
+}
+
+/// A file or variable can be outdated, or be overridden in the daemon's unit.
+async fn warn_about_other_store(socket: &camino::Utf8Path, store: &Location) {
+    let reply = tokio::time::timeout(std::time::Duration::from_secs(1), rpc::try_status(socket)).await;
+
+    if let Ok(Ok(reply)) = reply
+        && let Ok(running) = daemon_store(&reply)
+        && !super::doctor::settings::is_same(&running, store)
+    {
+        super::output::note(&format!(
+            "warning: the settings name {store}, but the daemon uses {running}; choose one with --snapshot-url"
+        ));
     }
 }
 

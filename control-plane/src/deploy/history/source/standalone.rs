@@ -114,11 +114,16 @@ impl Settings {
 }
 
 /// Completes the user's settings with those of the packaged service on this machine, as `e2d` does.
-fn with_installed_service(
-    mut given: BTreeMap<String, String>,
-    has_selection: bool,
-) -> Result<BTreeMap<String, String>> {
-    let found = installed::find(has_selection).map_err(|error| invalid_settings(error.to_string(), error.hint()))?;
+fn with_installed_service(mut given: BTreeMap<String, String>) -> Result<BTreeMap<String, String>> {
+    let selection = if given.contains_key(CONFIG) || given.contains_key(DATA_DIR) {
+        installed::Selection::Node
+    } else if given.contains_key(SNAPSHOT_URL) {
+        installed::Selection::Settings
+    } else {
+        installed::Selection::Nothing
+    };
+
+    let found = installed::find(selection).map_err(|error| invalid_settings(error.to_string(), error.hint()))?;
     let Some(mut service) = found else { return Ok(given) };
     service.announce();
 
@@ -164,8 +169,7 @@ impl Standalone {
         let has_selection = [CONFIG, DATA_DIR, SNAPSHOT_URL].into_iter().any(|name| given.contains_key(name));
         let selects_e2d = settings.is_given() && has_selection;
         let is_own_cluster = !selects_e2d && controller::is_controller();
-        let environment =
-            if is_own_cluster { controller::e2d_environment()? } else { with_installed_service(given, has_selection)? };
+        let environment = if is_own_cluster { controller::e2d_environment()? } else { with_installed_service(given)? };
 
         let mounted = Utf8Path::new(PLUGIN_ENCRYPTION_CONFIG);
         let keyring = match &settings.encryption_config {

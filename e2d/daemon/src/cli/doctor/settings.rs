@@ -81,7 +81,7 @@ fn difference(role: &str, daemon_url: &str, configured: &Location) -> String {
     }
 }
 
-fn is_same(one: &Location, other: &Location) -> bool {
+pub(in crate::cli) fn is_same(one: &Location, other: &Location) -> bool {
     let resolve = |path: &Utf8Path| {
         let resolved = path.canonicalize_utf8().or_else(|_| camino::absolute_utf8(path));
         resolved.unwrap_or_else(|_| path.to_owned())
