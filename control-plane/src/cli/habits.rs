@@ -11,7 +11,11 @@ pub(super) const HABITS: &[Habit] = &[
         &["upgrade"],
         "set the new version in the cluster file, and run `control-plane up` and then `control-plane roll`",
     ),
-    Habit::new(&["rolling-update", "rollout"], "use `control-plane roll`"),
+    Habit::new(&["rolling-update"], "use `control-plane roll`"),
+    Habit::new(
+        &["rollout"],
+        "`control-plane roll` replaces machines, and `control-plane undo --revert` reverts an edit",
+    ),
     Habit::new(&["validate"], "`control-plane config check` checks the file, and `control-plane doctor` the cluster"),
     Habit::new(&["get", "describe"], "use `control-plane status` or `control-plane outputs`"),
     Habit::new(&["export", "login"], "use `control-plane kubeconfig`"),

@@ -15,7 +15,10 @@ pub(super) const HABITS: &[Habit] = &[
         &["snapshot restore"],
         "use `e2d restore --into DIR` or `e2d restore --cluster`; for a snapshot file, use `e2d snapshot import FILE`",
     ),
-    Habit::new(&["snapshot status"], "use `e2d snapshot show` or `e2d snapshot verify`"),
+    Habit::new(
+        &["snapshot status"],
+        "use `e2d snapshot show` or `e2d snapshot verify`; for a file, `etcdutl snapshot status FILE`",
+    ),
     Habit::new(&["snapshot delete", "snapshot rm"], "`e2d snapshot prune` deletes the expired backups"),
     Habit::new(&["endpoint", "health", "alarm", "check"], "use `e2d status` or `e2d doctor`"),
     Habit::new(&["member"], "use `e2d members`"),
@@ -26,7 +29,7 @@ pub(super) const HABITS: &[Habit] = &[
     Habit::new(&["move-leader"], "use `e2d step-down`, or `e2d take-over` on the new leader"),
     Habit::new(&["logs", "events"], "`e2d why` shows the daemon's decisions, and `journalctl -u e2d` its log"),
     Habit::new(
-        &["get", "put", "del", "watch", "txn", "lease", "user", "role", "auth", "compaction"],
+        &["get", "put", "del", "watch", "txn", "lease", "user", "role", "auth", "compact", "compaction"],
         "run `eval \"$(e2d env)\"`, and then use etcdctl; `e2d keys` reads past keys from the backups",
     ),
     Habit::new(
@@ -41,6 +44,8 @@ pub(super) const HABITS: &[Habit] = &[
         .only_with("client-addr"),
     Habit::new(&["--listen-peer-urls", "--initial-advertise-peer-urls"], "use `--peer-addr` and `--host`")
         .only_with("peer-addr"),
+    Habit::new(&["--prefix"], "for several keys, use `e2d keys list` or `e2d keys log`").only_with("revision"),
+    Habit::new(&["--cluster"], "leave this flag out; `--help` says which members the command covers"),
     Habit::new(&["--rev"], "use `--revision`").only_with("revision"),
     Habit::new(&["-f", "--follow"], "to follow the changes, use `--watch`; for a file of settings, `--config FILE`")
         .only_with("watch"),

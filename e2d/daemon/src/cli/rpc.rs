@@ -108,7 +108,9 @@ pub(super) fn failure(error: AdminCallError) -> Failure {
     let code = code(&error);
     let AdminCallError::Refused(status) = error else {
         let hint = match code {
-            Code::DaemonDown => "check that e2d is running, and that --data-dir is its data directory",
+            Code::DaemonDown => {
+                "start e2d or its service; if it runs in another data directory, pass that as --data-dir"
+            }
             Code::SocketAccessDenied => "run this command as root or as the daemon's user",
             _ => STALLED,
         };

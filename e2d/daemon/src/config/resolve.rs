@@ -51,7 +51,10 @@ pub fn parse(raw: &RawConfig) -> Result<DraftConfig, InvalidConfigError> {
         let _ = reader.optional(key);
     }
     let draft = reader.finish(draft)?;
-    Ok(DraftConfig { warnings: [raw.unknown_variables(), raw.suspicious_values()].concat(), ..draft })
+
+    let mut warnings = [raw.unknown_variables(), raw.suspicious_values()].concat();
+    warnings.extend(draft.wildcard_warning(raw));
+    Ok(DraftConfig { warnings, ..draft })
 }
 
 /// Parses only the keys of [`SiteConfig`], for client commands. The other keys' values are not validated.
@@ -143,14 +146,30 @@ impl DraftConfig {
         &self.warnings
     }
 
+    fn must_be_reachable(&self) -> bool {
+        let is_discovered = self.cluster.discovery().is_some() && (self.insecure || self.cluster.size() != Size::One);
+        is_discovered || self.identification.name.is_some() || matches!(self.keys, KeyFiles::Tls(_))
+    }
+
+    /// To etcd, 0.0.0.0 means every address. Here it means `--host`, which can default to loopback.
+    fn wildcard_warning(&self, raw: &RawConfig) -> Option<Warning> {
+        let (entries, _) = raw.entries().ok()?;
+        let (text, origin) = raw.raw_values(&keys::CLIENT_ADDR.decl, &entries).ok()??.pop()?;
+        let is_wildcard = text.starts_with("0.0.0.0") && origin != Origin::Default;
+        let defaults_to_loopback = self.host.is_none() && !self.must_be_reachable();
+
+        (is_wildcard && defaults_to_loopback).then(|| Warning {
+            message: format!("client-addr ({origin}) listens only on 127.0.0.1, because host is not set"),
+            hint: "to serve other machines, set --host to this machine's address, with TLS or --insecure".into(),
+        })
+    }
+
     /// Like [`Self::resolve_host`], for any configuration.
     pub(crate) fn with_host(
         self,
         default_route: impl FnOnce() -> Result<IpAddr, RouteError>,
     ) -> Result<RunConfig, InvalidConfigError> {
-        let is_discovered = self.cluster.discovery().is_some() && (self.insecure || self.cluster.size() != Size::One);
-        let must_be_reachable =
-            is_discovered || self.identification.name.is_some() || matches!(self.keys, KeyFiles::Tls(_));
+        let must_be_reachable = self.must_be_reachable();
         let (host, host_origin) = match self.host {
             Some(configured) => configured,
             None if !must_be_reachable => (IpAddr::V4(Ipv4Addr::LOCALHOST), Origin::Default),

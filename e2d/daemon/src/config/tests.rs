@@ -264,6 +264,18 @@ fn verbose_means_debug() {
 }
 
 #[test]
+fn a_wildcard_address_that_means_loopback_is_a_warning() {
+    for (given, warnings) in [
+        (&[("client-addr", "0.0.0.0:2379")][..], 1),
+        (&[("client-addr", "0.0.0.0:2379"), ("host", "10.0.0.1")], 0),
+        (&[("client-addr", ":3379")], 0),
+        (&[], 0),
+    ] {
+        assert_eq!(parse(&flags(given)).unwrap().warnings().len(), warnings, "{given:?}");
+    }
+}
+
+#[test]
 fn an_unknown_variable_is_a_warning() {
     let draft = parse(&raw_config(&[], &[("E2D_SNAPSHOT_URLL", "x"), ("E2D_ZZZ", "x"), ("OTHER", "x")], "")).unwrap();
     let messages: Vec<_> =

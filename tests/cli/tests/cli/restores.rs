@@ -175,7 +175,7 @@ fn cluster_restore_requires_a_running_daemon() {
     fs::write(&object, lineage(LineageState::Live).encode("")).unwrap();
     let before = fs::read(&object).unwrap();
     let output = cluster();
-    assert_error(&output, 75, "DaemonDown", "hint: check that e2d is running");
+    assert_error(&output, 75, "DaemonDown", "hint: start e2d or its service");
     assert!(fs::read(&object).unwrap() == before, "the lineage was written");
     fs::write(&object, "{\"format\": 2}").unwrap();
     let output = cluster();
