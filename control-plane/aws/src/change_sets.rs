@@ -6,7 +6,7 @@ use crate::stacks::text;
 use aws_sdk_cloudformation::types::{
     self, Capability, ChangeSetType, EventFilter, HookFailureMode, Replacement, RequiresRecreation,
 };
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Where CloudFormation gets a template.
 #[derive(Clone, Copy, Debug)]
@@ -72,7 +72,20 @@ impl Aws {
         is_new: bool,
         template: TemplateSource<'_>,
     ) -> Result<(), AwsError> {
+        self.create_tagged_change_set(stack, name, is_new, template, None).await
+    }
+
+    /// Like [`Self::create_change_set`]. `tags` replace all tags of the stack, and `None` keeps them.
+    pub async fn create_tagged_change_set(
+        &self,
+        stack: &str,
+        name: &str,
+        is_new: bool,
+        template: TemplateSource<'_>,
+        tags: Option<&BTreeMap<String, String>>,
+    ) -> Result<(), AwsError> {
         let request = (self.cloudformation().create_change_set())
+            .set_tags(tags.map(tag_list))
             .stack_name(stack)
             .change_set_name(name)
             .client_token(name)
@@ -127,6 +140,10 @@ impl Aws {
         let request = self.cloudformation().delete_change_set().stack_name(stack).change_set_name(name);
         optional(request.send().await.action("cloudformation:DeleteChangeSet"), "ChangeSetNotFound").map(drop)
     }
+}
+
+fn tag_list(tags: &BTreeMap<String, String>) -> Vec<types::Tag> {
+    tags.iter().map(|(key, value)| types::Tag::builder().key(key).value(value).build()).collect()
 }
 
 /// An empty change set is reported as a failure, which only its text identifies.

@@ -80,6 +80,15 @@ impl Aws {
         }))
     }
 
+    /// Returns the tags of a stack that exists.
+    pub async fn stack_tags(&self, name: &str) -> Result<BTreeMap<String, String>, AwsError> {
+        let request = self.cloudformation().describe_stacks().stack_name(name);
+        let response = request.send().await.action("cloudformation:DescribeStacks")?;
+
+        let tags = response.stacks().iter().flat_map(aws_sdk_cloudformation::types::Stack::tags);
+        Ok(tags.map(|tag| (text(tag.key()), text(tag.value()))).collect())
+    }
+
     /// Returns a stack's template as it was submitted.
     pub async fn stack_template(&self, name: &str) -> Result<String, AwsError> {
         let request = self.cloudformation().get_template().stack_name(name);

@@ -4,10 +4,12 @@ mod change_set;
 mod restriction;
 mod review;
 mod state;
+mod tags;
 mod watch;
 
 pub(crate) use review::{check, describe, initial_changes};
 pub(crate) use state::{Layer, StackState};
+pub(crate) use tags::TAG_KEYS;
 
 use crate::deploy::deployed::Target;
 use anyhow::Result;

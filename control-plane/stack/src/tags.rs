@@ -1,6 +1,6 @@
 //! The `tags` of the cluster file: which ones every AWS service and add-on accepts, and where a template holds them.
 //!
-//! They are properties of each resource instead of stack tags, so that a printed template is complete.
+//! They are properties of each resource, and not only stack tags, so that a printed template is complete.
 
 use crate::check::{count, is_word, plain_text};
 use crate::error::require;

@@ -113,7 +113,17 @@ impl CloudFormation {
 
     fn create_change_set(&mut self, api: &Api, query: &Query) -> Result<Element> {
         let (stack_name, name) = (query.get("StackName"), query.get("ChangeSetName"));
-        let revision = change_set::revision(api, query)?;
+        let mut revision = change_set::revision(api, query)?;
+
+        // An empty list removes the stack's tags, and an absent one keeps them.
+        if query.params.keys().any(|name| name.starts_with("Tags")) {
+            let action = "cloudformation:TagResource";
+            let is_denied = lock(&api.state).conditions.operator.denied_action.as_deref() == Some(action);
+            ensure!(!is_denied, ApiError::new("cloudformation", 403, "AccessDenied", &format!("{action} is denied")));
+        } else if let Ok(stack) = self.stack(stack_name) {
+            revision.tags.clone_from(&stack.revision.tags);
+        }
+
         let exists = format!("ChangeSet {name} already exists");
         ensure!(
             self.change_set(query).is_err(),

@@ -1,10 +1,11 @@
 //! The life cycle of one change set.
 
+use super::tags::{Deployed, Tags};
 use crate::code::Code;
 use crate::deploy::deployed::Target;
 use crate::deploy::poll::Poll;
 use anyhow::Result;
-use control_plane_aws::{AwsError, ChangeSet, ResourceChange, TemplateSource};
+use control_plane_aws::{AwsError, ChangeSet, ErrorKind, ResourceChange, TemplateSource};
 use jiff::Timestamp;
 use std::time::{Duration, Instant};
 
@@ -27,13 +28,20 @@ impl<'a> Proposal<'a> {
 
     /// Creates the change set and returns its changes, or `None` if the stack already matches the template.
     pub(super) async fn compute(&self, template: &str, is_new: bool) -> Result<Option<Vec<ResourceChange>>> {
+        let deployed = if is_new {
+            Deployed::default()
+        } else {
+            Box::pin(Deployed::observe(&self.target.aws, self.stack)).await?
+        };
+        let tags = deployed.plan(&serde_json::from_str(template)?);
+
         if template.len() <= TemplateSource::MAX_BODY_BYTES {
-            return self.submit(TemplateSource::Body(template), is_new).await;
+            return self.submit(TemplateSource::Body(template), is_new, tags.as_ref()).await;
         }
         let bucket = &self.target.bucket();
         let key = &format!("{}{}.json", self.target.names.artifact_prefix(), self.name);
         self.target.aws.upload_text(bucket, key, template).await?;
-        let changes = self.submit(TemplateSource::Object { bucket, key }, is_new).await;
+        let changes = self.submit(TemplateSource::Object { bucket, key }, is_new, tags.as_ref()).await;
         // CloudFormation keeps its own copy.
         self.target.aws.delete_versions(bucket, key).await?;
         changes
@@ -41,9 +49,14 @@ impl<'a> Proposal<'a> {
 
     /// Creates the change set and waits until CloudFormation has computed it, without executing it. Returns its
     /// changes, or `None` if the stack already matches the template.
-    async fn submit(&self, template: TemplateSource<'_>, is_new_stack: bool) -> Result<Option<Vec<ResourceChange>>> {
+    async fn submit(
+        &self,
+        template: TemplateSource<'_>,
+        is_new_stack: bool,
+        tags: Option<&Tags>,
+    ) -> Result<Option<Vec<ResourceChange>>> {
         let Self { target, stack, name } = self;
-        target.aws.create_change_set(stack, name, is_new_stack, template).await?;
+        Box::pin(self.create(template, is_new_stack, tags)).await?;
 
         let mut poll = Poll::new(Code::StackInProgress, TIMEOUT);
         let created_at = Instant::now();
@@ -67,6 +80,22 @@ impl<'a> Proposal<'a> {
                     return Err(error.hint("fix the cause and run the command again; no resource was changed").into());
                 }
             }
+        }
+    }
+
+    /// Leaves out the tags if only they are denied, because the operator policy of 0.3.0 does not cover them.
+    async fn create(&self, template: TemplateSource<'_>, is_new_stack: bool, tags: Option<&Tags>) -> Result<()> {
+        let Self { target, stack, name } = self;
+
+        match target.aws.create_tagged_change_set(stack, name, is_new_stack, template, tags).await {
+            Err(error) if error.kind == ErrorKind::Denied && tags.is_some() => {
+                target.aws.create_change_set(stack, name, is_new_stack, template).await?;
+
+                let hint = "allow cloudformation:TagResource and UntagResource; the stack's next update sets its tags";
+                tracing::warn!(reason = %Code::AwsAccessDenied, %error, hint, "cannot tag stack {stack}");
+                Ok(())
+            }
+            result => Ok(result?),
         }
     }
 

@@ -3,6 +3,7 @@
 use super::content::{Content, flatten};
 use super::template::{Resource, SECURITY_GROUP_RULE, Template, items, text};
 use super::{Roll, user_data};
+use crate::deploy::cloudformation::TAG_KEYS;
 use control_plane_stack::{OTHER_IMAGE_OUTPUT, is_node_group};
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -10,8 +11,6 @@ use std::collections::BTreeMap;
 pub(super) const LAUNCH_TEMPLATE: &str = "AWS::EC2::LaunchTemplate";
 const KUBERNETES_RELEASES: &str = "https://dl.k8s.io/release/";
 const AUTOSCALER_TAG: &str = "Tags[k8s.io/cluster-autoscaler/node-template/";
-/// The output that lists the keys of the cluster file's `tags`.
-const TAG_KEYS: &str = "TagKeys";
 /// Outputs that repeat a field of the cluster file, with its default filled in.
 const OUTPUTS: [(&str, &str); 6] = [
     ("ApiPort", "api_port"),

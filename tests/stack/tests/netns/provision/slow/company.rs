@@ -27,6 +27,32 @@ fn parameter_tags(account: &Account, name: &Value) -> Result<Value> {
     Ok(tags.map(|tag| (tag["Key"].as_str().unwrap(), tag["Value"].clone())).collect())
 }
 
+fn assert_stack_tags(account: &Account, expected: &Value) -> Result<()> {
+    let response = account.cloud.call("cloudformation:DescribeStacks", &[])?;
+    let stacks = response.list("DescribeStacksResult/Stacks");
+    assert!(!stacks.is_empty());
+
+    for stack in stacks {
+        let tags: Value = stack.list("Tags").iter().map(|tag| (tag.text("Key"), tag.text("Value"))).collect();
+        assert_eq!(&tags, expected, "{}", stack.text("StackName"));
+    }
+    Ok(())
+}
+
+#[test]
+fn stacks_are_deployed_without_the_permission_to_tag_them() -> Result<()> {
+    let action = "cloudformation:TagResource";
+    let account = Account::start("provision-stack-tags", Machines::Idle)?;
+    account.set_cluster_fields(&json!({"tags": {"a": "1"}}))?;
+    account.cloud.configure(|conditions| conditions.operator.denied_action = Some(action.into()));
+
+    let run = account.succeed(UP)?;
+
+    assert!(run.stderr.contains(action), "{run}");
+    assert_stack_tags(&account, &json!({}))?;
+    finish(account)
+}
+
 #[test]
 fn company_settings_come_and_go_without_a_replacement() -> Result<()> {
     let account = Account::start_new("provision-company", Machines::Idle)?;
@@ -46,6 +72,7 @@ fn company_settings_come_and_go_without_a_replacement() -> Result<()> {
     account.succeed(UP)?;
     assert_up_to_date(&account)?;
     assert!(assert_parameter_tags(&account, &tags)? > 0);
+    assert_stack_tags(&account, &tags)?;
     let customized = resources();
     assert!(original.is_subset(&customized));
 
@@ -54,6 +81,7 @@ fn company_settings_come_and_go_without_a_replacement() -> Result<()> {
     account.succeed(UP)?;
     assert_up_to_date(&account)?;
     assert_parameter_tags(&account, &json!({}))?;
+    assert_stack_tags(&account, &json!({}))?;
     assert_eq!(resources(), customized);
     assert!(account.cloud.resources().iter().all(|resource| !resource.properties.to_string().contains(POLICY)));
 
