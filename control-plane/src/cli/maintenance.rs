@@ -146,7 +146,7 @@ impl RollArgs {
         let has_instances = !controllers.is_empty() || !workers.is_empty();
         if has_instances {
             print(&roll_plan(&world, &record, &controllers, &workers))?;
-            note_surges(&world, &workers, options);
+            note_surges(&world, &record, &workers, options);
         }
         if !controllers.is_empty() && world.controllers.len() == 1 {
             output::note("the API will be unavailable until the only controller has been replaced");
@@ -297,10 +297,15 @@ fn roll_plan(world: &World, record: &Record, controllers: &[&Controller], worker
     controllers.into_iter().chain(workers).collect::<Vec<_>>().join("\n")
 }
 
-fn note_surges(world: &World, workers: &[Worker<'_>], options: RollOptions<'_>) {
+fn note_surges(world: &World, record: &Record, workers: &[Worker<'_>], options: RollOptions<'_>) {
     for node_group in &world.node_groups {
         let to_replace = workers.iter().filter(|worker| worker.node_group.name == node_group.name).count();
-        let limit = options.max_surge_of(node_group).map_or(1, |limit| limit.of(world.workers_of(node_group).len()));
+
+        // An interrupted roll has left the group larger than its own size.
+        let surge = record.roll.as_ref().and_then(|roll| roll.surges.get(&node_group.group));
+        let recorded_size = surge.and_then(|surge| usize::try_from(surge.desired).ok());
+        let size = recorded_size.unwrap_or_else(|| world.workers_of(node_group).len());
+        let limit = options.max_surge_of(node_group).map_or(1, |limit| limit.of(size));
 
         let at_once = limit.min(to_replace);
         if at_once > 1 {

@@ -32,6 +32,7 @@ pub(super) async fn drain(client: &Client, nodes: &[String], removal: Removal, t
     let initial_uids: BTreeSet<_> = pods.iter().map(Pod::uid).collect();
 
     let mut progress = Progress::start();
+    let mut has_advanced = false;
     while !pods.is_empty() {
         // Ask again in every round, because a disruption budget may have refused the last eviction.
         let removals = by_owner(&pods).map(|replicas| remove_in_turn(client, replicas, removal));
@@ -51,13 +52,19 @@ pub(super) async fn drain(client: &Client, nodes: &[String], removal: Removal, t
             return Err(error.hint(hint).into());
         }
 
-        progress.report(Code::DrainPending, &message);
+        // A log needs no line while Pods keep leaving.
+        if has_advanced {
+            progress.show(&message, &[]);
+        } else {
+            progress.report(Code::DrainPending, &message);
+        }
+
         tokio::time::sleep(POLL_INTERVAL).await;
         pods = list(client, nodes).await?;
         pods.retain(|pod| initial_uids.contains(&pod.uid()));
 
         // A disruption budget can make the Pods of many Nodes leave one at a time.
-        let has_advanced = pods.len() < remaining.len();
+        has_advanced = pods.len() < remaining.len();
         if has_advanced && removal == Removal::Evict && nodes.len() > 1 {
             progress = Progress::start();
         }
@@ -122,5 +129,25 @@ async fn remove(client: &Client, pod: &Pod, removal: Removal) -> Result<String> 
         Ok(()) => Ok("terminating".into()),
         Err(kube::Error::Api(status)) => Ok(status.message),
         Err(error) => Err(error.into()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn pod(namespace: &str, owner: &str, name: &str) -> Pod {
+        let owner = json!({"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": owner, "uid": owner});
+        let metadata = json!({"namespace": namespace, "name": name, "ownerReferences": [owner]});
+        serde_json::from_value(json!({"metadata": metadata})).unwrap()
+    }
+
+    #[test]
+    fn only_the_replicas_of_one_owner_wait_for_each_other() {
+        let pods = [pod("a", "web", "1"), pod("a", "db", "2"), pod("b", "web", "3"), pod("a", "web", "4")];
+
+        let groups: Vec<String> = by_owner(&pods).map(|group| group.into_iter().map(Pod::name_any).collect()).collect();
+
+        assert_eq!(groups, ["2", "14", "3"]);
     }
 }

@@ -26,7 +26,7 @@ impl<'a> Sandbox<'a> {
         Self { deployed, options, kube, namespace, nodes, deadline: Instant::now() + options.timeout }
     }
 
-    /// The deadline starts anew.
+    /// The deadline restarts.
     pub(super) fn with_options(&self, options: &'a Options) -> Self {
         Self::new(self.deployed, options, self.kube, self.namespace, self.nodes.clone())
     }
