@@ -39,6 +39,7 @@ jobs:
           - restore
           - serving
           - scale
+          - surge
           - services
           - addons
           - recovery

@@ -4,7 +4,7 @@ use crate::query::ApiError;
 use crate::state::State;
 use std::time::{Duration, Instant};
 
-/// Both are stricter than EC2's documented buckets. Auto Scaling publishes no limits.
+/// Small enough that a roll of a large group is throttled. AWS's own limits vary by action and account.
 const BURST: u32 = 10;
 const REFILL_INTERVAL: Duration = Duration::from_millis(250);
 

@@ -9,7 +9,8 @@ use std::process::{Command, Stdio};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-const TIMEOUT: Duration = Duration::from_mins(15);
+/// A roll of 200 simulated workers takes half as long on two cores.
+const TIMEOUT: Duration = Duration::from_mins(30);
 
 /// Where to kill a command. A request has taken effect by then, but the command has not seen the response.
 #[derive(Clone, Copy, Debug)]

@@ -31,12 +31,13 @@ pub(crate) const PLATFORMS: &str = "platforms";
 const KUBE: &str = "e2d-tests-kube::netns";
 const STACK: &str = "e2d-tests-stack::netns";
 
-const SUITES: [Suite; 20] = [
+const SUITES: [Suite; 21] = [
     Suite { name: PLATFORMS, selectors: &[module("e2d-tests-cli::netns", "compatibility::slow")] },
     Suite { name: KERNEL, selectors: &[module(STACK, "lifecycle::slow::kernel")] },
     Suite { name: "recovery", selectors: &[module(STACK, "lifecycle::slow::stock::recovery")] },
     Suite { name: "addons", selectors: &[module(STACK, "lifecycle::slow::stock")] },
     Suite { name: "services", selectors: &[module(STACK, "lifecycle::slow::serving::services")] },
+    Suite { name: "surge", selectors: &[module(STACK, "lifecycle::slow::scale::surge")] },
     Suite { name: "scale", selectors: &[module(STACK, "lifecycle::slow::scale")] },
     Suite { name: "serving", selectors: &[module(STACK, "lifecycle::slow::serving")] },
     Suite {

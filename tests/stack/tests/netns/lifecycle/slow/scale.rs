@@ -3,6 +3,7 @@
 //! The times are printed as benchmarks. Only the counts are asserted.
 
 mod kwok;
+mod surge;
 
 use super::Steps;
 use anyhow::{Context as _, Result, ensure};
@@ -40,18 +41,6 @@ fn every_command_completes_with_200_workers_and_5000_pods() -> Result<()> {
         ensure!(requests.throttled > 0, "no request was throttled");
         ensure!(requests.paged > 0, "no response was paged");
         Ok(())
-    })
-}
-
-#[test]
-fn forty_workers_are_replaced_in_batches_and_one_at_a_time() -> Result<()> {
-    with_cluster("surge", |steps| {
-        steps.run("40 workers", |account| {
-            scale_to(account, 40)?;
-            deploy(account, 2 * PODS_PER_DEPLOYMENT)
-        })?;
-        steps.run("roll at 25 %", |account| roll(account, "25%"))?;
-        steps.run("roll one at a time", |account| roll(account, "1"))
     })
 }
 

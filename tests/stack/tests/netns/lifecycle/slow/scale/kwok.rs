@@ -31,8 +31,8 @@ pub(super) fn with_kubelets(account: &Account, work: impl FnOnce() -> Result<()>
 fn start(account: &Account) -> Result<Process> {
     let address = account.cloud.client().address();
     let controller = account.controllers()?.pop().context("no controller")?;
-    let authority = account.shell(&controller, "cat /etc/kubernetes/pki/ca.crt /etc/kubernetes/pki/ca.key")?;
-    fs_err::write(account.path().join("ca.pem"), authority)?;
+    let ca = account.shell(&controller, "cat /etc/kubernetes/pki/ca.crt /etc/kubernetes/pki/ca.key")?;
+    fs_err::write(account.path().join("ca.pem"), ca)?;
     fs_err::write(account.path().join("stages.yaml"), include_str!("stages.yaml"))?;
 
     let issue = format!(
