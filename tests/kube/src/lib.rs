@@ -4,7 +4,6 @@ pub mod identities;
 mod informer;
 pub mod kubeadm;
 mod machine;
-pub mod tutorial;
 mod workload;
 mod writer;
 

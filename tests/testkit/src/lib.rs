@@ -29,6 +29,7 @@ mod command;
 mod files;
 mod json;
 mod log_gate;
+pub mod manual;
 mod parts;
 mod paths;
 mod pki;

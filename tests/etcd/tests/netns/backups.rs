@@ -2,7 +2,7 @@
 
 use crate::log_gate;
 use anyhow::{Context as _, Result, bail, ensure};
-use e2d_testkit::blocks;
+use e2d_testkit::{blocks, manual};
 use e2d_tests_etcd::{Cluster, Setup, Store, key_file};
 use std::time::Duration;
 
@@ -99,7 +99,9 @@ fn deleted_store_is_repopulated() -> Result<()> {
     let commands = blocks(STORE_UNAVAILABLE);
     let [inspect, save] = commands[..] else { bail!("{commands:?}") };
     cluster.wait_status_contains("does not exist")?;
-    cluster.run_runbook(1, inspect, &[])?;
+    let status = cluster.run_runbook(1, inspect, &[])?;
+    manual::check_output("docs/runbooks/backup-store-unavailable.md", "e2d status", &status)?;
+
     cluster.wait_serving("without the backup store")?;
     fs_err::create_dir(&store)?;
     cluster.wait_for_snapshot()?;

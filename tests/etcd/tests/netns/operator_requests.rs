@@ -2,7 +2,7 @@
 
 use crate::log_gate;
 use anyhow::{Result, bail, ensure};
-use e2d_testkit::blocks;
+use e2d_testkit::{blocks, manual};
 use e2d_tests_etcd::{Cluster, Setup, Store};
 use jiff::Timestamp;
 use std::time::Duration;
@@ -120,6 +120,8 @@ fn point_in_time_restore_keeps_earlier_writes() -> Result<()> {
         shown.contains("lost") && cluster.write().is_ok(),
         "the preview lists no lost writes, or it disrupted the cluster: {shown}"
     );
+    manual::check_output("docs/runbooks/point-in-time-restore.md", "e2d restore --at $TIME --cluster", &shown)?;
+
     cluster.run_runbook(1, restore, &given)?;
     cluster.allow_loss_above(kept);
     cluster.wait_healthy("after the point-in-time restore")?;
@@ -151,6 +153,10 @@ mod smoke {
             "{output}"
         );
         ensure!(expected.iter().all(|part| output.contains(part)), "{output}");
+        for command in ["e2d status", "e2d recover"] {
+            manual::check_output("docs/runbooks/quorum-loss.md", command, &output)?;
+        }
+
         cluster.wait_healthy("after a recovery")?;
         cluster.assert_no_loss("although the surviving disk had them")?;
         cluster.finish(&log_gate())

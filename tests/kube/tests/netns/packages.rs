@@ -4,8 +4,8 @@ mod images;
 mod upgrades;
 
 use anyhow::{Context, Result, ensure};
-use e2d_testkit::{Parts, Process, blocks, run_command, wait_for};
-use e2d_tests_kube::{Machine, tutorial};
+use e2d_testkit::{Parts, Process, blocks, manual, run_command, wait_for};
+use e2d_tests_kube::Machine;
 use std::process::Command;
 use std::time::Duration;
 
@@ -116,7 +116,7 @@ fn follow_tutorial(page: &str) -> Result<()> {
     // The output would otherwise have the name of the host.
     shell(&machine, "systemctl set-environment E2D_NAME=n1")?;
 
-    tutorial::follow(page, |block| shell(&machine, block))?;
+    manual::follow(page, |block| shell(&machine, block))?;
     machine.passed()
 }
 

@@ -2,6 +2,7 @@
 
 mod any_cluster;
 mod collector;
+mod guide;
 mod remedies;
 mod scenarios;
 mod smoke;

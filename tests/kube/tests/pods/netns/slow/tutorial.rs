@@ -2,7 +2,7 @@
 
 use crate::netns::release::{Release, start_cluster};
 use anyhow::{Context as _, Result};
-use e2d_tests_kube::tutorial;
+use e2d_testkit::manual;
 
 #[test]
 fn the_tutorial_recovers_one_lost_volume_and_then_all() -> Result<()> {
@@ -10,7 +10,7 @@ fn the_tutorial_recovers_one_lost_volume_and_then_all() -> Result<()> {
     let release = Release::prepare(&cluster, "shop")?;
     let image = release.run("sed -n 's/^image: //p' deploy/helm/e2d/values.yaml")?;
 
-    tutorial::follow("docs/tutorials/pods.md", |block| release.run(&format!("IMAGE={image}\n{block}")))
+    manual::follow("docs/tutorials/pods.md", |block| release.run(&format!("IMAGE={image}\n{block}")))
         .with_context(|| release.describe())?;
     cluster.finish()
 }

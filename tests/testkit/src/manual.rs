@@ -1,10 +1,10 @@
-//! Runs a tutorial's commands, and checks the output that it shows.
+//! Checks the output that the manual shows, and runs a tutorial's commands.
 //!
 //! A `text` block right after an `sh` block is that block's output. It may leave lines out, and marks that with `…`.
 //! With `UPDATE_GOLDEN=1`, an empty or outdated one is replaced with the real output.
 
+use crate::repository_path;
 use anyhow::{Context as _, Result, ensure};
-use e2d_testkit::repository_path;
 
 const COMMANDS: &str = "\n```sh\n";
 const OUTPUT: &str = "\n\n```text\n";
@@ -17,7 +17,6 @@ const VARYING_WORDS: [&str; 11] = ["…", "B", "KiB", "MiB", "GiB", "ms", "s", "
 /// Each block gets a new shell, in which the `export` lines of the earlier blocks are repeated.
 pub fn follow(path: &str, mut run: impl FnMut(&str) -> Result<String>) -> Result<()> {
     let page = fs_err::read_to_string(repository_path(path))?;
-    let may_update = std::env::var_os("UPDATE_GOLDEN").is_some();
     let mut sections: Vec<String> = page.split(COMMANDS).map(str::to_owned).collect();
     ensure!(sections.len() > 1, "{path} has no commands");
 
@@ -28,14 +27,36 @@ pub fn follow(path: &str, mut run: impl FnMut(&str) -> Result<String>) -> Result
         preamble.extend(commands.lines().filter(|line| line.starts_with("export ")));
 
         let Some((shown, prose)) = rest.strip_prefix(OUTPUT).and_then(|rest| rest.split_once(FENCE)) else { continue };
-        let outdated = outdated_line(shown, &printed);
-        if outdated.is_some() || shown.is_empty() {
-            ensure!(may_update, "{path} shows {outdated:?}, but\n{commands}printed:\n{printed}");
+        if needs_update(path, shown, &printed)? {
             sections[index] = format!("{commands}{FENCE}{OUTPUT}{}\n{FENCE}{prose}", printed.trim_end());
             fs_err::write(repository_path(path), sections.join(COMMANDS))?;
         }
     }
     Ok(())
+}
+
+/// Compares `printed` with what a page shows after `command`: the last line of an `sh` block, or a `console` block's prompt.
+pub fn check_output(path: &str, command: &str, printed: &str) -> Result<()> {
+    let page = fs_err::read_to_string(repository_path(path))?;
+    let markers = [format!("\n{command}\n{FENCE}{OUTPUT}"), format!("\n$ {command}\n")];
+    let start = markers.iter().find_map(|marker| Some(page.find(marker)? + marker.len()));
+    let (before, rest) = page.split_at(start.with_context(|| format!("{path} shows no output of `{command}`"))?);
+    let (shown, after) = rest.split_once(FENCE).context("a block is not closed")?;
+
+    if needs_update(path, shown, printed)? {
+        fs_err::write(repository_path(path), format!("{before}{}\n{FENCE}{after}", printed.trim_end()))?;
+    }
+    Ok(())
+}
+
+/// Fails instead of returning true, unless updates were asked for.
+fn needs_update(path: &str, shown: &str, printed: &str) -> Result<bool> {
+    let outdated = outdated_line(shown, printed);
+    let is_current = outdated.is_none() && !shown.is_empty();
+    let may_update = std::env::var_os("UPDATE_GOLDEN").is_some();
+
+    ensure!(is_current || may_update, "{path} shows {outdated:?}, but the output was:\n{printed}");
+    Ok(!is_current)
 }
 
 /// Returns the first shown line whose stable words were not printed together.
@@ -50,4 +71,17 @@ fn outdated_line<'a>(shown: &'a str, printed: &str) -> Option<&'a str> {
 fn stable_words(text: &str) -> Vec<&str> {
     let words = text.split_whitespace().map(|word| word.trim_matches(['(', ')', ',', ';', '.']));
     words.filter(|word| !word.contains(|c: char| c.is_ascii_digit()) && !VARYING_WORDS.contains(word)).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn numbers_wrapping_and_omissions_are_ignored_but_wording_is_not() {
+        let printed = "healthy\nnode n2\nrevision 17, taken\n  3 min ago";
+
+        assert_eq!(outdated_line("healthy\n…\nrevision 2, taken 1 s ago", printed), None);
+        assert_eq!(outdated_line("healthy\nrevision 2, saved", printed), Some("revision 2, saved"));
+    }
 }
