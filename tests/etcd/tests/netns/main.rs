@@ -11,6 +11,7 @@ mod faults;
 mod host_faults;
 mod lifecycle;
 mod maintenance;
+mod manual;
 mod migration;
 mod monitoring;
 mod names;
