@@ -20,6 +20,8 @@ mod packages;
 mod page;
 mod pause;
 mod plain;
+#[cfg(test)]
+mod readme;
 mod record;
 mod regression;
 mod remote;
