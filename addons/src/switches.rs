@@ -7,7 +7,8 @@ use std::collections::BTreeMap;
 
 const ENFORCER: &str = "kube-network-policies";
 
-/// The enforcer leaves its nftables rules behind, which then drop the packets that it would have judged.
+/// An enforcer that has crashed, or is version 0.8, leaves its nftables rules behind. They then drop the packets that it
+/// would have judged.
 pub(crate) async fn check_enforcer_removal(api: &Api, desired: &[Object], members: &[Object]) -> Result<()> {
     let is_enforcer = |object: &Object| object.addon == ENFORCER && object.id.kind == "DaemonSet";
     let is_removed = members.iter().any(is_enforcer) && !desired.iter().any(is_enforcer);
@@ -19,7 +20,7 @@ pub(crate) async fn check_enforcer_removal(api: &Api, desired: &[Object], member
     let Some(policy) = policies.first() else { return Ok(()) };
 
     Err(Error::invalid(format!(
-        "removing {ENFORCER} would cut off the Pods that {} selects; to keep it, set `network_policy: true` and run \
+        "removing {ENFORCER} could cut off the Pods that {} selects; to keep it, set `network_policy: true` and run \
          `control-plane up`; to remove it, first delete what `kubectl get networkpolicies -A` lists, and run `kubectl \
          -n kube-system rollout restart ds/{ENFORCER} && kubectl -n kube-system rollout status ds/{ENFORCER}`",
         Id::of(policy)

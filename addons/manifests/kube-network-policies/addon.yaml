@@ -1,4 +1,4 @@
 description: NetworkPolicy enforcement on every node
 default: disabled
 images:
-  kube-network-policies: registry.k8s.io/networking/kube-network-policies:v0.8.0
+  kube-network-policies: registry.k8s.io/networking/kube-network-policies:v1.1.1

@@ -51,6 +51,9 @@ spec:
         args:
         - --hostname-override=$(NODE_NAME)
         - --nfqueue-id=98
+        # By default, a crashed enforcer or a full queue would admit every packet.
+        - --fail-open=false
+        - --disable-nri
         # ClusterIP routing opens most ports of a controller to the VPC.
         - --metrics-bind-address=127.0.0.1:9080
         env:

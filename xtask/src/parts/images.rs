@@ -60,7 +60,7 @@ const ADDONS: [golang::Module<'_>; 12] = [
     ),
     ("livenessprobe", &[("livenessprobe", "github.com/kubernetes-csi/livenessprobe/cmd/livenessprobe")]),
     ("node-termination-handler", &[("node-termination-handler", "github.com/aws/aws-node-termination-handler/cmd")]),
-    ("kube-network-policies", &[("netpol", "sigs.k8s.io/kube-network-policies/cmd")]),
+    ("kube-network-policies", &[("netpol", "sigs.k8s.io/kube-network-policies/cmd/kube-network-policies/standard")]),
     ("kube-state-metrics", &[("kube-state-metrics", "k8s.io/kube-state-metrics/v2")]),
     SEALED_SECRETS,
     (

@@ -41,6 +41,7 @@ fn a_virtual_machine_enforces_limits_and_policies_and_survives_a_reboot() -> Res
     steps.run("source addresses", servers::only_routed_clients_are_masqueraded)?;
     steps.run("egress", policies::egress_is_filtered)?;
     steps.run("ingress", policies::ingress_is_filtered)?;
+    steps.run("hung enforcer", policies::a_hung_enforcer_blocks_pods_but_not_their_node)?;
     steps.run("verify", policies::verify_confirms_enforcement)?;
     steps.run("reboot", |account| policies::stay_enforced_after(account, reboot))?;
     steps.run("disable network_policy", policies::disable)?;

@@ -1,7 +1,7 @@
 //! Network policies for [`WEB`], which the enforcer on the virtual machine applies.
 
 use super::servers::{NEIGHBOR, PEERS, REMOTE, STRANGER, Server, VISITOR, WEB};
-use super::{POD_TIMEOUT, read_data};
+use super::{POD_TIMEOUT, on_worker, read_data};
 use anyhow::{Result, ensure};
 use e2d_testkit::{run_command, wait_for};
 use e2d_tests_cloud::Cloud;
@@ -53,6 +53,31 @@ pub(super) fn ingress_is_filtered(account: &Account) -> Result<()> {
 
 pub(super) fn egress_is_filtered(account: &Account) -> Result<()> {
     check_each_kind_of_peer(account, Direction::Egress)
+}
+
+/// kube-prometheus ships such a policy for a Pod on the host network.
+pub(super) fn a_hung_enforcer_blocks_pods_but_not_their_node(account: &Account) -> Result<()> {
+    let policy = json!({
+        "apiVersion": "networking.k8s.io/v1",
+        "kind": "NetworkPolicy",
+        "metadata": {"name": "host", "namespace": "kube-system"},
+        "spec": {"podSelector": {"matchLabels": {"app": "host"}}, "policyTypes": ["Ingress", "Egress"]},
+    });
+    account.apply(&policy.to_string())?;
+
+    // The enforcer has seen that policy once it enforces a later one.
+    apply_policy(account, Direction::Ingress, Some(&friends()))?;
+    wait_for_connectivity(account, Direction::Ingress, &[NEIGHBOR, REMOTE])?;
+
+    // Root's packets always bypass the enforcer, but etcd does not run as root.
+    let request = format!("setpriv --reuid=65534 curl -sSm 30 http://{}:8080/", REMOTE.pod_ip(account)?);
+    on_worker(account, "busybox killall -STOP netpol")?;
+    let from_node = on_worker(account, &request);
+    let to_pod = probe(account, REMOTE, WEB, "dropped");
+
+    on_worker(account, "busybox killall -CONT netpol")?;
+    account.kubectl(&["delete", "networkpolicy", "--namespace=kube-system", "host"])?;
+    from_node.and(to_pod)
 }
 
 pub(super) fn verify_confirms_enforcement(account: &Account) -> Result<()> {
