@@ -86,7 +86,9 @@ fn argument(arg: &Arg) -> (String, String) {
     if arg.get_action().takes_values() {
         let values = arg.get_possible_values().into_iter().filter(|value| !value.is_hide_set());
         list("values", values.map(|value| value.get_name().to_owned()).collect());
-        list("default", arg.get_default_values().iter().map(|value| value.to_string_lossy().into_owned()).collect());
+
+        let defaults = arg.get_default_values().iter().filter(|value| !value.is_empty());
+        list("default", defaults.map(|value| value.to_string_lossy().into_owned()).collect());
     }
     list("env", arg.get_env().iter().map(|name| name.to_string_lossy().into_owned()).collect());
     (name, help)
