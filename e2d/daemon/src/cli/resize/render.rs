@@ -39,7 +39,7 @@ pub(super) fn outcome(change: &Change, reply: &ResizeReply) -> String {
         Change::Size(size) if reply.voters == 0 => format!("the cluster size is already {size}\n"),
         Change::Size(size) => format!(
             "the cluster size is {size}\n{removed}\
-             Next: set required-cluster-size = {size} on every node; no restart is needed\n"
+             Next: set required-cluster-size = {size} on every node, without a restart; in the Helm chart, set `replicas`\n"
         ),
         Change::Drain(node) => {
             format!("node {node} is drained\n{removed}`e2d drain {} --undo --yes` lets it join again\n", reply.drained)
