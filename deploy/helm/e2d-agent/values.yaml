@@ -58,7 +58,7 @@ podSecurityContext: {}
 # Merged over: no capabilities, no privilege escalation, a read-only root file system and the default seccomp profile.
 securityContext: {}
 
-# An existing ServiceAccount, such as one with an IAM role. Its API token is not mounted.
+# An existing ServiceAccount, such as one with an IAM role. Its API token is mounted only for `undo`.
 serviceAccountName: ""
 podAnnotations: {}
 podLabels: {}

@@ -1,7 +1,7 @@
 //! Deltas (incremental backups) in a backup store. Storage paths and some field names call them segments.
 //!
 //! A delta holds a few revisions in etcd's database record format. Deltas form a gapless chain after a snapshot, which
-//! allows a point-in-time restore to any revision up to the last one recorded. See `docs/design/adr/0011-deltas.md` for the
+//! allows a point-in-time restore to any revision up to the last one recorded. `docs/reference/backup-format.md` has the
 //! format. Names alone determine how far a chain reaches. Each etcd cluster has its own prefix, so chains never mix,
 //! and each delta identifies the history it continues by a digest.
 //!

@@ -1,6 +1,6 @@
 //! Snapshots (full backups of one member) in a backup store. Storage paths and some field names call them archives.
 //!
-//! See `docs/design/adr/0006-snapshot-format.md` for the format. The data object is written first, then an immutable manifest,
+//! `docs/reference/backup-format.md` has the format. The data object is written first, then an immutable manifest,
 //! then the latest verification result. A snapshot exists only with a manifest, and counts only once verified as
 //! `sound` (S15).
 //!
