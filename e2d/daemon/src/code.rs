@@ -72,6 +72,7 @@ pub(crate) enum Code {
     ReplicaFailed,
     ReplicaLagging,
     BackupsIncomplete,
+    BackupsAhead,
     BackupAuditFailed,
     AgentUnsupported,
     BackupKeyChanged,

@@ -8,7 +8,7 @@ use std::fmt::Display;
 use std::sync::{Mutex, PoisonError};
 
 /// Returns the reason codes of all conditions, which are the labels of `e2d_degraded`.
-pub(crate) fn reasons() -> [String; 14] {
+pub(crate) fn reasons() -> [String; 15] {
     [
         Code::EtcdCrashLoop.to_string(),
         Code::PeerCertificateRejected.to_string(),
@@ -22,6 +22,7 @@ pub(crate) fn reasons() -> [String; 14] {
         Code::ReplicaFailed.to_string(),
         Code::ReplicaLagging.to_string(),
         Code::BackupsIncomplete.to_string(),
+        Code::BackupsAhead.to_string(),
         Code::BackupAuditFailed.to_string(),
         Code::BackupSettingsDiffer.to_string(),
     ]

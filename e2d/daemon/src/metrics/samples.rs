@@ -277,9 +277,15 @@ pub(crate) fn lag(published: &PublishedState, now: Timestamp) -> Option<Lag> {
         (true, Some(changes)) => (changes.through.0, Some(changes.complete_at.elapsed().as_secs_f64())),
         (true, None) => return None,
     };
+
+    // After a rollback, the revisions in the store belong to other writes.
+    let is_degraded_by = |code: Code| status.degraded.iter().any(|condition| condition.reason == code.to_string());
+    if is_degraded_by(Code::BackupsAhead) {
+        return None;
+    }
+
     // An audit may have found that a restore gets less than was uploaded.
-    let is_incomplete = status.degraded.iter().any(|condition| condition.reason == Code::BackupsIncomplete.to_string());
-    let reaches = if is_incomplete { reaches.min(store.reaches_revision) } else { reaches };
+    let reaches = if is_degraded_by(Code::BackupsIncomplete) { reaches.min(store.reaches_revision) } else { reaches };
 
     let revisions = (status.revision - reaches).max(0);
     Some(Lag { revisions, seconds: if revisions == 0 { Some(0.0) } else { since } })

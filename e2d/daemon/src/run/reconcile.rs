@@ -11,6 +11,7 @@ mod outcomes;
 mod polling;
 mod quota;
 mod requests;
+mod rollback;
 mod startup_check;
 mod store;
 mod termination;
@@ -113,6 +114,7 @@ pub(super) struct Reconciler {
     hashes: Hashes,
     forecast: Forecast,
     backups: BackupHealth,
+    rollback: rollback::RollbackCheck,
     /// Each peer's latest unanswered startup check.
     startup_checks: BTreeMap<NodeId, e2d_gossip::IncomingRequest>,
 }
@@ -168,6 +170,7 @@ impl Reconciler {
             hashes: Hashes::default(),
             forecast: Forecast::default(),
             backups: BackupHealth::default(),
+            rollback: rollback::RollbackCheck::default(),
             startup_checks: BTreeMap::new(),
             context,
         }

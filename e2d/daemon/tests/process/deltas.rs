@@ -8,10 +8,10 @@ use e2d_backup::catalogue;
 use e2d_backup::database::{Database, KeyValue};
 use e2d_backup::delta::replay;
 use e2d_backup::keys::Keys;
-use e2d_backup::snapshot::{self, SnapshotForm, SnapshotName};
+use e2d_backup::snapshot::{self, SnapshotForm};
 use e2d_backup::store::{DirectoryStore, RootPolicy, Store};
-use e2d_core::base::id::{Epoch, Revision};
-use e2d_testkit::{EtcdVersion, LogGate, Parts, Process, ProxyAction, Signal, copy};
+use e2d_core::base::id::Revision;
+use e2d_testkit::{EtcdVersion, LogGate, Parts, Process, ProxyAction, Signal};
 use etcd_client::{Client, CompactionOptions, DeleteOptions, GetOptions, PutOptions, Txn, TxnOp};
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
@@ -345,46 +345,6 @@ async fn compaction_breaks_the_delta_chain_and_a_new_one_starts() -> Result<()> 
     cluster.wait_status(0, "deltas to resume", |status| status["store"]["reaches_revision"] == 303)?;
     let message = "DeltaChainBroken";
     cluster.finish(&base_log_gate().allow(message, "history was compacted before it was backed up"))
-}
-
-/// S15: a rolled-back disk reuses revision numbers that the store already has for other writes. The delta chain must
-/// not mix the two histories, so a new chain starts where they meet.
-#[test]
-fn rolled_back_disk_starts_a_new_delta_chain() -> Result<()> {
-    let mut cluster = Cluster::new("rolled-back", EtcdVersion::V3_6, 1)?;
-    let put = |cluster: &Cluster, value: &str| cluster.etcdctl(0, &["put", "k", value]).map(drop);
-    cluster.start_all()?;
-    cluster.wait_first_snapshot(0)?;
-    put(&cluster, "both")?;
-    ensure!(cluster.stop(0)?.success());
-    let (now, before) = (cluster.data_dir(0), cluster.path("before"));
-    copy(&now, &before)?;
-    cluster.start_all()?;
-    for value in ["one", "one", "one"] {
-        put(&cluster, value)?;
-    }
-    ensure!(cluster.stop(0)?.success());
-    fs_err::remove_dir_all(&now)?;
-    fs_err::rename(&before, &now)?;
-    // Delete the later snapshots: one taken from this disk would reveal the rollback and keep etcd from starting.
-    let snapshots = now.with_file_name("store").join(SnapshotName::epoch_prefix(Epoch(1)));
-    for entry in snapshots.read_dir_utf8()? {
-        let entry = entry?;
-        if !entry.file_name().starts_with("00000000000000000001-") {
-            fs_err::remove_file(entry.path())?;
-        }
-    }
-
-    cluster.start_all()?;
-    cluster.wait_status(0, "the snapshot taken at startup", |status| status["store"]["newest_revision"] == 2)?;
-    for value in ["other", "other", "other", "other"] {
-        put(&cluster, value)?;
-    }
-    cluster.wait_status(0, "a new snapshot", |status| status["store"]["newest_revision"] == 6)?;
-    put(&cluster, "last")?;
-    cluster.wait_status(0, "deltas to resume", |status| status["store"]["reaches_revision"] == 7)?;
-    let message = "DeltaChainBroken";
-    cluster.finish(&base_log_gate().allow(message, "the disk was rolled back"))
 }
 
 mod slow {

@@ -29,5 +29,6 @@ mod replica_safety;
 mod replicas;
 mod restore_from;
 mod restores;
+mod rollbacks;
 mod signals;
 mod watch;

@@ -1,5 +1,6 @@
-//! Drives the engine's audit and replica, and compares the backup settings with those of the peers.
+//! Drives the engine's audit and replica, compares the backups with etcd, and their settings with the peers'.
 
+use super::rollback::Positions;
 use super::{Reconciler, details, send_if_changed};
 use crate::code::Code;
 use crate::engine::audit::Audited;
@@ -18,6 +19,7 @@ impl Reconciler {
             send_if_changed(&self.observers.audit, duty);
         }
 
+        self.context.degraded.set(Code::BackupsAhead, self.rollback.update(Positions::of(&self.world)));
         self.context.degraded.set(Code::BackupSettingsDiffer, details::differing_settings(&self.world));
     }
 }
