@@ -128,7 +128,6 @@ async fn serve(config: RunConfig, signals: signals::Signals) -> Result<AfterLoop
     // An etcd that was adopted from a previous e2d process is already listening on these ports.
     if executor.child().is_none() {
         check_ports(&context.config.network).await?;
-        check_space_for_first_start(&context.config.site.data_dir)?;
     }
 
     let observers = observe::start(&context, &executor, &events, &tasks);
@@ -188,22 +187,6 @@ async fn wait_for_disk(config: &RunConfig, inbox: &mut mpsc::Receiver<Event>) ->
         () = mount::wait(&config.site) => None,
         after = signalled => Some(after),
     }
-}
-
-/// The size of the WAL file that etcd allocates when it starts.
-const WAL_BYTES: u64 = 64_000_000;
-
-/// Without that space, etcd would leave a database without a WAL, which looks like damaged data.
-fn check_space_for_first_start(data_dir: &camino::Utf8Path) -> Result<(), Failure> {
-    let has_run = ["member", "e2d/identity"].iter().any(|entry| data_dir.join(entry).exists());
-    let free = e2d_etcd::durable::free_bytes(data_dir).unwrap_or(u64::MAX);
-    if has_run || free >= WAL_BYTES {
-        return Ok(());
-    }
-
-    let error = std::io::Error::other(format!("{data_dir} has {free} bytes free, and etcd's log needs {WAL_BYTES}"));
-    let hint = "free space, or choose a --data-dir on a larger disk";
-    Err(Failure::with_hint(Exit::TryAgain, error, hint).reason(e2d_core::base::code::Code::InsufficientDiskSpace))
 }
 
 /// How long a killed etcd may hold its ports: the kernel frees its memory first.

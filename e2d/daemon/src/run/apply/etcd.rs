@@ -4,6 +4,7 @@ use super::Executor;
 use crate::code::Code;
 use crate::run::convert;
 use crate::run::event::Outcome;
+use crate::status::full_disk::DISK_FULL;
 use e2d_core::base::id::{MemberId, SnapshotId};
 use e2d_core::base::time::Moment;
 use e2d_core::decision::action::{Launch, StopReason};
@@ -32,6 +33,10 @@ impl Executor {
     /// A gated etcd must not serve clients yet. If possible, e2d blocks the client ports itself, so that it can open
     /// them later without a restart. Otherwise etcd starts without them.
     pub(super) async fn start(self: &Arc<Self>, launch: &Launch) -> Outcome {
+        if let Err(why) = self.check_space_for_first_start() {
+            return Outcome::Failed(why);
+        }
+
         // Check the version again: an upgraded binary may need different flags.
         let etcd = match self.context.binaries.etcd().await {
             Ok(etcd) => etcd,
@@ -62,6 +67,19 @@ impl Executor {
             }
             Err(error) => Outcome::Failed(chain(&error)),
         }
+    }
+
+    /// Without space for its WAL, etcd would leave only a database, which looks like damaged data.
+    fn check_space_for_first_start(&self) -> Result<(), String> {
+        /// The size of the WAL file that etcd allocates when it starts.
+        const WAL_BYTES: u64 = 64_000_000;
+
+        let data_dir = &self.context.data_dir;
+        let free = e2d_etcd::durable::free_bytes(data_dir).unwrap_or(u64::MAX);
+        if free >= WAL_BYTES || data_dir.join("member").exists() {
+            return Ok(());
+        }
+        Err(format!("{DISK_FULL}: {data_dir} has {free} bytes free, and etcd's log needs {WAL_BYTES}"))
     }
 
     async fn shut_client_ports(&self, version: EtcdVersion) -> io::Result<PortGate> {
