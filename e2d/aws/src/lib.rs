@@ -15,7 +15,7 @@ pub use connect::{direct_http_client, sdk_config};
 pub use e2d_aws_http::{Settings, for_service, max_attempts};
 pub use kms::{InvalidArn, KmsArn, KmsKey};
 pub use options::AwsOptions;
-pub use s3::{Bucket, InvalidBucket, InvalidSse, S3Store, Sse};
+pub use s3::{Bucket, InvalidBucket, InvalidSse, S3Store, Sse, remedy};
 
 mod compat;
 #[doc(hidden)]

@@ -22,6 +22,7 @@ mod sse;
 mod upload;
 
 pub use bucket::{Bucket, InvalidBucket};
+pub use error::remedy;
 pub use sse::{InvalidSse, Sse};
 
 use crate::AwsOptions;

@@ -1,5 +1,7 @@
 //! Opens the configured backup store and its encryption keys, and converts its results for the core.
 
+pub(crate) mod remedy;
+
 use crate::config::store::Location;
 use crate::config::{KeyKind, SiteConfig, StoreAccess};
 use camino::Utf8Path;

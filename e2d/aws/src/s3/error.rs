@@ -48,6 +48,24 @@ pub(super) fn not_implemented(error: &StoreError) -> Option<String> {
     (response.status == 501).then(|| response.to_string())
 }
 
+/// Returns the setting to correct, if the server's response shows it.
+#[must_use]
+pub fn remedy(error: &StoreError) -> Option<&'static str> {
+    let response = error.source()?.downcast_ref::<ErrorResponse>()?;
+
+    match response.code.as_str() {
+        "NoSuchBucket" => Some("create the bucket, or correct its name or AWS_ENDPOINT_URL"),
+        "SignatureDoesNotMatch" => Some("check the secret key, such as AWS_SECRET_ACCESS_KEY"),
+        // The second is versitygw's.
+        "InvalidAccessKeyId" | "XAdminUserNotFound" => {
+            Some("check the access key, such as AWS_ACCESS_KEY_ID; a server other than AWS also needs AWS_ENDPOINT_URL")
+        }
+        "AuthorizationHeaderMalformed" | "PermanentRedirect" => Some("set AWS_REGION to the bucket's region"),
+        "ExpiredToken" | "InvalidToken" => Some("renew the AWS credentials"),
+        _ => None,
+    }
+}
+
 /// Classifies a failed read. A transient failure becomes `Unreachable`, which says nothing about the object.
 pub(super) fn read_error<E>(action: &str, object: String, error: SdkError<E>) -> StoreError
 where

@@ -56,7 +56,9 @@ impl Location {
                 "" => Err(ValueError::new("the root directory is not allowed")),
                 dir => Ok(Self::Directory(dir.into())),
             },
-            "s3" => Bucket::new(rest).map(Self::S3).map_err(|error| ValueError::new(error.to_string())),
+            "s3" => Bucket::new(rest)
+                .map(Self::S3)
+                .map_err(|error| ValueError { hint: spelling(scheme, rest), ..ValueError::new(error.to_string()) }),
             "http" | "https" if rest.contains("digitaloceanspaces.com") => {
                 let hint = "use s3://BUCKET/PREFIX/ and set AWS_ENDPOINT_URL to the server".to_owned();
                 let fault = ValueError::unsupported("DigitalOcean Spaces URLs are no longer accepted");
@@ -103,11 +105,16 @@ impl fmt::Display for Location {
 fn spelling(scheme: &str, rest: &str) -> Option<String> {
     let host = rest.split('/').next().unwrap_or_default();
     let is_azure = matches!(scheme, "azure" | "azblob" | "abs" | "abfs" | "abfss" | "wasb" | "wasbs");
+    let names_server = matches!(scheme, "http" | "https" | "minio") || (scheme == "s3" && host.contains(':'));
 
     if is_azure || host.contains(".blob.core.") {
         Some("use az://CONTAINER/PREFIX/, and set AZURE_STORAGE_ACCOUNT to the account".into())
     } else if scheme == "gcs" || host.starts_with("storage.") && host.contains("google") {
         Some("use gs://BUCKET/PREFIX/".into())
+    } else if host.ends_with(".amazonaws.com") {
+        Some("use s3://BUCKET/PREFIX/".into())
+    } else if names_server {
+        Some("use s3://BUCKET/PREFIX/, and set AWS_ENDPOINT_URL to the server, as in http://HOST:9000".into())
     } else {
         None
     }
@@ -169,6 +176,9 @@ mod tests {
             ("https://acme.blob.core.windows.net/backups", "az://"),
             ("abfss://backups@acme.dfs.core.windows.net/", "az://"),
             ("gcs://backups/", "gs://"),
+            ("https://backups.s3.amazonaws.com/", "s3://"),
+            ("http://127.0.0.1:9000/backups", "AWS_ENDPOINT_URL"),
+            ("s3://127.0.0.1:9000/backups", "AWS_ENDPOINT_URL"),
             ("https://storage.googleapis.com/backups/", "gs://"),
         ] {
             assert!(Location::parse(text).unwrap_err().hint.unwrap().contains(spelling), "{text}");

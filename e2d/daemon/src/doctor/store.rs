@@ -11,7 +11,9 @@ use e2d_backup::store::{RuleMode, Store as _, StoreError};
 use e2d_backup::{catalogue, lineage};
 use e2d_cloud::{CloudStore, CloudUrl};
 use e2d_support::error::chain;
+use std::io::{self, ErrorKind, Write as _};
 
+const PROBE_BYTES: usize = 8192;
 const NAME: &str = "backup store";
 const LIFECYCLE_RULES: &str = "lifecycle rules";
 const OWN_CHECK: &str = "make sure that no rule deletes or archives the backups";
@@ -93,16 +95,27 @@ fn directory(checks: &mut Checks, site: &SiteConfig, path: &Utf8Path) -> bool {
             format!("{path} is inside the data directory, so a disk failure also destroys the backups"),
             "set --snapshot-url to a bucket or another disk",
         );
-    } else if let Err(error) = tempfile::tempfile_in(path) {
-        checks.fail(
-            NAME,
-            format!("cannot write in {path}: {error}"),
-            "create or mount the directory, and make it writable by the daemon's user",
-        );
+    } else if let Err(error) = write_probe(path) {
+        let fix = match error.kind() {
+            ErrorKind::StorageFull | ErrorKind::QuotaExceeded => store::remedy::FREE_SPACE.to_owned(),
+            ErrorKind::PermissionDenied => {
+                format!("give it to the daemon's user; in the packages, `chown etcd: {path}`")
+            }
+            ErrorKind::ReadOnlyFilesystem => "mount it read-write".to_owned(),
+            _ => "create or mount the directory, and make it writable by the daemon's user".to_owned(),
+        };
+        checks.fail(NAME, format!("cannot write in {path}: {error}"), &fix);
     } else {
         checks.ok(NAME, format!("{path} is writable"));
     }
     path.is_dir()
+}
+
+/// An empty file can be created even on a full disk.
+fn write_probe(directory: &Utf8Path) -> io::Result<()> {
+    let mut file = tempfile::tempfile_in(directory)?;
+    file.write_all(&[1; PROBE_BYTES])?;
+    file.sync_data()
 }
 
 /// Returns whether all object permissions are granted.
@@ -113,10 +126,14 @@ async fn bucket(checks: &mut Checks, store: &S3Store, mode: Option<RuleMode>) ->
         if let Err(error) = &result
             && !matches!(error, StoreError::Denied { .. })
         {
-            checks.fail(NAME, chain(error), CONNECTIVITY_FIX);
+            checks.fail(NAME, chain(error), store::remedy::of(error).unwrap_or(CONNECTIVITY_FIX));
             return false;
         }
-        checks.result(action, result.map(|()| "allowed"), &grant(action));
+
+        // No policy helps with wrong credentials.
+        let remedy = result.as_ref().err().and_then(store::remedy::of);
+        let fix = remedy.map_or_else(|| grant(action), str::to_owned);
+        checks.result(action, result.map(|()| "allowed"), &fix);
     }
     if is_allowed {
         let enforced = store.check_conditional_writes().await.map(|()| "enforced");

@@ -78,11 +78,18 @@ impl DirectoryError {
                 );
                 StoreError::Full { object, source: why.into() }
             }
+            // Only the service sees this, so `e2d doctor` cannot give the advice.
+            Self::Io(error) if Errno::from_io_error(&error) == Some(Errno::ROFS) => {
+                let why = format!(
+                    "{error}; under systemd, add the directory to `ReadWritePaths=` with `systemctl edit`, and restart"
+                );
+                StoreError::Denied { object, source: why.into() }
+            }
             Self::Io(error) => {
                 let errno = Errno::from_io_error(&error);
                 let source = error.into();
                 match errno {
-                    Some(Errno::ACCESS | Errno::PERM | Errno::ROFS) => StoreError::Denied { object, source },
+                    Some(Errno::ACCESS | Errno::PERM) => StoreError::Denied { object, source },
                     Some(Errno::NOSPC | Errno::DQUOT | Errno::FBIG) => StoreError::Full { object, source },
                     Some(
                         Errno::NOTDIR

@@ -108,10 +108,11 @@ fn cannot_open(site: &SiteConfig, error: StoreError) -> Failure {
 }
 
 fn unreadable(error: StoreError) -> Failure {
-    let hint = match &error {
+    let usual_hint = match &error {
         StoreError::Denied { .. } => "run this command with the daemon's user and credentials",
         _ => "check that this backup store exists and is mounted or reachable",
     };
+    let hint = store::remedy::of(&error).unwrap_or(usual_hint);
     store_failure(error, CatalogError::Store, hint)
 }
 
