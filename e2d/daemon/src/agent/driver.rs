@@ -60,8 +60,8 @@ pub(super) struct Driver {
     etcd_version: String,
     /// Why there is no connection.
     outage: Option<Problem>,
-    /// When the lease's current failure is next logged.
-    lease_warning_due: Option<Moment>,
+    /// When the current problem with the store or the lease is next logged.
+    store_warning_due: Option<Moment>,
     /// The store's polling interval, and the number of the last request for a poll.
     store_pace: watch::Sender<(Duration, u64)>,
     backups: BackupHealth,
@@ -99,7 +99,7 @@ impl Driver {
             flushed: None,
             etcd_version: String::new(),
             outage: None,
-            lease_warning_due: None,
+            store_warning_due: None,
             store_pace,
             backups: BackupHealth::default(),
             queued: Vec::new(),
@@ -124,7 +124,7 @@ impl Driver {
         loop {
             self.read_clock();
             self.keep_house();
-            self.log_lease_failure();
+            self.log_blocked_by_store();
             self.handle_early_requests();
 
             while let Some(step) = self.agent.next_step() {

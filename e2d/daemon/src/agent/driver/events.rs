@@ -88,21 +88,32 @@ impl Driver {
         self.agent.on_lease_response(response);
     }
 
-    /// Without the lease, no action is planned whose failure would be logged.
-    pub(super) fn log_lease_failure(&mut self) {
-        let reason = e2d_agent::Code::WriterLeaseFailed.to_string();
-        let Some(problem) = self.agent.problems().into_iter().find(|problem| problem.reason == reason) else {
-            self.lease_warning_due = None;
+    /// Logs a problem with the store that keeps the agent from planning any action, whose failure would be logged.
+    pub(super) fn log_blocked_by_store(&mut self) {
+        let Some(Problem { reason, message }) = self.silent_store().or_else(|| self.lease_failure()) else {
+            self.store_warning_due = None;
             return;
         };
 
         let now = self.agent.world.now;
-        let due = self.lease_warning_due.get_or_insert(now + stall::FIRST_WARNING_AFTER);
+        let due = self.store_warning_due.get_or_insert(now + stall::FIRST_WARNING_AFTER);
         if now >= *due {
             *due = now + stall::REPEAT_INTERVAL;
             let hint = "run `e2d doctor`, which tests the backup store";
-            tracing::warn!(error = problem.message, hint, reason, "cannot back up etcd; retrying");
+            tracing::warn!(error = message, hint, reason, "cannot back up etcd; retrying");
         }
+    }
+
+    /// The first request to a store that accepts connections, but never replies, takes long to time out.
+    fn silent_store(&self) -> Option<Problem> {
+        let world = &self.agent.world;
+        let is_silent = world.store.is_none() && world.trouble.is_none() && self.outage.is_none();
+        is_silent.then(|| Problem::new(e2d_agent::Code::BackupPending, "the backup store has not replied yet"))
+    }
+
+    fn lease_failure(&self) -> Option<Problem> {
+        let reason = e2d_agent::Code::WriterLeaseFailed.to_string();
+        self.agent.problems().into_iter().find(|problem| problem.reason == reason)
     }
 
     pub(super) fn on_pruned(&mut self, result: Result<(), String>) {
