@@ -31,17 +31,22 @@ pub(super) fn truncate(text: &str) -> String {
         return line;
     }
 
-    // The first two clauses are the state and the reason code.
-    let clauses: Vec<&str> = line.split(": ").collect();
-    for first_kept in 3..clauses.len() {
-        let shortened = [&clauses[..2], &["..."], &clauses[first_kept..]].concat().join(": ");
-        if width(&shortened) <= WIDTH {
-            return shortened;
-        }
+    // The lines below the headline repeat the advice that follows a semicolon.
+    let without_advice = line.split_once("; ").map(|(causes, _)| causes);
+    if let Some(shortened) = drop_outer_causes(&line).or_else(|| drop_outer_causes(without_advice?)) {
+        return shortened;
     }
 
     let head: String = line.chars().take(WIDTH - 3).collect();
     format!("{}...", head.rsplit_once(' ').map_or(head.as_str(), |(whole, _)| whole))
+}
+
+fn drop_outer_causes(line: &str) -> Option<String> {
+    // The first two clauses are the state and the reason code.
+    let clauses: Vec<&str> = line.split(": ").collect();
+    let shortened = (3..clauses.len()).map(|first| [&clauses[..2], &["..."], &clauses[first..]].concat().join(": "));
+
+    std::iter::once(line.to_owned()).chain(shortened).find(|candidate| width(candidate) <= WIDTH)
 }
 
 /// Shortens `name` to `max` characters by dropping its middle.
@@ -71,6 +76,14 @@ fn words(text: &str) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_headline_loses_its_advice_before_its_root_cause() {
+        let long = "word ".repeat(20);
+        let line = format!("unavailable: StoreInvalid: {long}: S3 returned NoSuchBucket; {long}");
+
+        assert_eq!(truncate(&line), "unavailable: StoreInvalid: ...: S3 returned NoSuchBucket");
+    }
 
     #[test]
     fn wrapping_keeps_commands_whole_and_drops_control_characters() {
