@@ -32,6 +32,10 @@
   "E2D_ALLOW_WRITES" (or .Values.allowWrites $undo.enabled | default false | toString)
   "E2D_PROBE_ADDR" (printf "127.0.0.1:%d" (int .Values.probePort))
 }}
+{{- $isOverridden := hasKey (.Values.env | default dict) "E2D_SNAPSHOT_URL" }}
+{{- if not (or (contains "://" .Values.snapshotUrl) $isOverridden .Values.extraEnv) }}
+  {{- fail "snapshotUrl must be s3://BUCKET/PREFIX/, az://CONTAINER/PREFIX/, gs://BUCKET/PREFIX/ or file:///DIRECTORY/" }}
+{{- end }}
 {{- if .Values.keySecret }}
   {{- $env = set $env "E2D_SNAPSHOT_KEY_FILE" "/etc/e2d/backup.key" }}
 {{- end }}
