@@ -114,13 +114,34 @@ fn is_data_dir(path: &str) -> bool {
     has_state || path.join("member").is_dir()
 }
 
-/// Warns about the lines in the services' files that a shell would accept, but systemd ignores.
-pub fn warn_about_exports() {
+/// Warns about the first line in each of the services' files that looks like a setting, but that systemd ignores.
+pub fn warn_about_ignored_lines() {
     for path in UNITS.iter().flat_map(|unit| unit.environment_files) {
         let text = std::fs::read_to_string(path).unwrap_or_default();
-        if let Some(index) = text.lines().position(|line| line.trim_start().starts_with("export ")) {
-            crate::output::note(&format!("warning: systemd ignores {path}:{}; remove `export`", index + 1));
+        let ignored = text.lines().zip(1..).find_map(|(line, number)| Some((number, fix_for_ignored_line(line)?)));
+
+        if let Some((number, fix)) = ignored {
+            crate::output::note(&format!("warning: systemd ignores {path}:{number}; {fix}"));
         }
+    }
+}
+
+/// Knows only the usual mistakes, because any other text could be part of a value with several lines.
+fn fix_for_ignored_line(line: &str) -> Option<&'static str> {
+    let line = line.trim_start();
+    let (name, _) = line.split_once(['=', ':'])?;
+
+    let is_yaml = line[name.len()..].starts_with(':') && ["E2D_", "AWS_"].iter().any(|prefix| name.starts_with(prefix));
+    let is_flag = name.contains('-') && name.trim_end().chars().all(|c| c.is_ascii_lowercase() || c == '-');
+
+    if line.starts_with("export ") {
+        Some("remove `export`")
+    } else if name.strip_prefix('\u{feff}').is_some_and(|name| !name.starts_with('#')) {
+        Some("save the file without a byte order mark")
+    } else if is_yaml || is_flag {
+        Some("write a setting as a variable, such as E2D_SNAPSHOT_URL=s3://BUCKET/PREFIX/")
+    } else {
+        None
     }
 }
 
@@ -190,6 +211,16 @@ mod tests {
 
             assert_eq!(paths, unit.environment_files);
             assert!(file.contains(&format!("\nEnvironment=E2D_DATA_DIR={}\n", unit.data_dir)), "{}", unit.name);
+        }
+    }
+
+    #[test]
+    fn only_lines_that_were_meant_as_settings_get_a_warning() {
+        for line in ["export A=b", "\u{feff}E2D_NAME=a", "E2D_NAME: a", "snapshot-url = none", "--data-dir=a"] {
+            assert!(fix_for_ignored_line(line).is_some(), "{line:?}");
+        }
+        for line in ["", "# data-dir: a", "\u{feff}# a=b", "E2D_SNAPSHOT_URL=s3://a-b/", "bm90/YQ=="] {
+            assert_eq!(fix_for_ignored_line(line), None, "{line:?}");
         }
     }
 

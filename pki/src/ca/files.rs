@@ -77,14 +77,14 @@ impl Ca {
     pub fn load(files: &CaFiles) -> Result<Self, LoadError> {
         let CaFiles { certificate, key } = files;
         let (certificate_text, key_text) = (durable::read(certificate)?, durable::read(key)?);
+        let invalid = |source| LoadError::Authority { certificate: certificate.into(), key: key.into(), source };
+
+        // Parse first: a certificate that was passed as the key is public, and needs no other mode.
+        let ca = Self::from_pem(&certificate_text.bytes, &key_text.bytes).map_err(invalid)?;
         if Exposure::from_mode(key_text.mode) == Exposure::World {
             return Err(LoadError::Exposed { path: key.clone(), mode: key_text.mode });
         }
-        Self::from_pem(&certificate_text.bytes, &key_text.bytes).map_err(|source| LoadError::Authority {
-            certificate: certificate.into(),
-            key: key.into(),
-            source,
-        })
+        Ok(ca)
     }
 
     /// Creates a CA and writes its key with mode 0600 and its certificate with mode 0644. Creates missing directories.

@@ -44,6 +44,28 @@ pub(super) const HABITS: &[Habit] = &[
         .only_with("client-addr"),
     Habit::new(&["--listen-peer-urls", "--initial-advertise-peer-urls"], "use `--peer-addr` and `--host`")
         .only_with("peer-addr"),
+    Habit::new(
+        &["--cert-file", "--key-file", "--trusted-ca-file"],
+        "use `--server-cert`, `--server-key` and `--ca-cert`",
+    )
+    .only_with("server-cert"),
+    Habit::new(
+        &["--peer-cert-file", "--peer-key-file", "--peer-trusted-ca-file"],
+        "use `--peer-cert`, `--peer-key` and `--ca-cert`",
+    )
+    .only_with("peer-cert"),
+    Habit::new(&["--auto-compaction-retention", "--auto-compaction-mode"], "use `--etcd-compaction`")
+        .only_with("etcd-compaction"),
+    Habit::new(
+        &["--insecure-skip-tls-verify"],
+        "the agent always verifies etcd's certificate; pass its CA as `--cacert`",
+    )
+    .only_with("cacert"),
+    Habit::new(
+        &["--s3-endpoint", "--endpoint-url", "--s3-region", "--s3-endpoint-ca"],
+        "set the variables AWS_ENDPOINT_URL, AWS_REGION and AWS_CA_BUNDLE",
+    ),
+    Habit::new(&["--s3-bucket", "--bucket"], "use `--snapshot-url s3://BUCKET/PREFIX/`").only_with("snapshot-url"),
     Habit::new(&["--prefix"], "for several keys, use `e2d keys list` or `e2d keys log`").only_with("revision"),
     Habit::new(&["--cluster"], "leave this flag out; `--help` says which members the command covers"),
     Habit::new(&["--rev"], "use `--revision`").only_with("revision"),

@@ -42,7 +42,7 @@ pub fn adopt_installed_service(arguments: &[OsString]) -> Result<(), Failure> {
 
     let selection = flags.ids().map(|id| selection_by_flag(id.as_str())).fold(selection_by_variables(), Selection::max);
     if selection == Selection::Nothing {
-        installed::warn_about_exports();
+        installed::warn_about_ignored_lines();
     }
 
     match installed::find(selection) {

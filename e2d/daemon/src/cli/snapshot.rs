@@ -170,6 +170,10 @@ pub enum SnapshotRef {
     Prefix(String),
 }
 
+const FILE_ADVICE: &str = "\n  to write a file, use `e2d snapshot export --to FILE`\
+    \n  to check a file, use `etcdutl snapshot status FILE`\
+    \n  to start a cluster from a file, use `e2d snapshot import FILE`";
+
 impl FromStr for SnapshotRef {
     type Err = String;
 
@@ -183,7 +187,7 @@ impl FromStr for SnapshotRef {
         }
 
         let is_path = text.contains(['.', '/']);
-        let advice = if is_path { "; to start a cluster from a file, use `e2d snapshot import FILE`" } else { "" };
+        let advice = if is_path { FILE_ADVICE } else { "" };
         Err(format!("expected `latest`, or the first 6 to 64 hexadecimal digits of a snapshot ID{advice}"))
     }
 }

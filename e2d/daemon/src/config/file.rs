@@ -95,6 +95,9 @@ impl ConfigFile {
         match line.split_once('=').map(|(_, value)| value.trim_start()) {
             _ if message.starts_with("duplicate key") => "this key is set twice".into(),
             _ if message.starts_with("carriage return") => "lines must end with LF or CRLF, not CR".into(),
+            Some(_) if line.starts_with("E2D_") => {
+                "this is an environment file, but --config takes TOML, such as snapshot-url = \"s3://BUCKET/\"".into()
+            }
             None if message.starts_with("key with no value") => "expected KEY = VALUE".into(),
             Some(value) if !value.starts_with(['"', '\'', '[', '{']) => {
                 "put the value in double quotes, unless it is true, false or a number without leading zeros".into()

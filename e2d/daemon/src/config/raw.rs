@@ -25,6 +25,8 @@ pub struct RawConfig {
     etcdctl: Vec<(OsString, OsString)>,
     file: Option<ConfigFile>,
     aws_warnings: Vec<Warning>,
+    /// About etcd's own variables, which matter only to `e2d run`.
+    pub(super) etcd_warnings: Vec<Warning>,
 }
 
 /// The unparsed values of one key, each with its origin. Never empty.
@@ -41,10 +43,11 @@ impl RawConfig {
             environment.into_iter().partition(|(name, value)| ours(name) && !value.is_empty());
         variables.sort();
         let aws_warnings = others.iter().filter_map(|(name, value)| suspicious::cloud_variable(name, value)).collect();
+        let etcd_warnings = others.iter().filter_map(|(name, _)| suspicious::etcd_variable(name)).collect();
 
         let mut etcdctl = others;
         etcdctl.retain(|(name, value)| name.as_encoded_bytes().starts_with(b"ETCDCTL_") && !value.is_empty());
-        Self { flags: flags.into_iter().collect(), variables, etcdctl, file: None, aws_warnings }
+        Self { flags: flags.into_iter().collect(), variables, etcdctl, file: None, aws_warnings, etcd_warnings }
     }
 
     /// Adds a configuration file.

@@ -52,7 +52,7 @@ pub fn parse(raw: &RawConfig) -> Result<DraftConfig, InvalidConfigError> {
     }
     let draft = reader.finish(draft)?;
 
-    let mut warnings = [raw.unknown_variables(), raw.suspicious_values()].concat();
+    let mut warnings = [raw.unknown_variables(), raw.etcd_warnings.clone(), raw.suspicious_values()].concat();
     warnings.extend(draft.wildcard_warning(raw));
     Ok(DraftConfig { warnings, ..draft })
 }

@@ -10,6 +10,14 @@ use std::ffi::OsStr;
 
 /// Checks one value of a key.
 pub(super) fn setting(key: &Decl, text: &str, origin: &Origin) -> Option<Warning> {
+    let is_seed = key.name == keys::BOOTSTRAP_ADDRS.decl.name;
+    if is_seed && (text.ends_with(":2379") || text.ends_with(":2380")) {
+        return Some(Warning {
+            message: format!("{} = {} ({origin}) has one of etcd's ports", key.name, display_value(key, text)),
+            hint: "leave out the port, or use that of the node's --gossip-addr".into(),
+        });
+    }
+
     let is_store = key.name == keys::SNAPSHOT_URL.decl.name;
     let (problem, fix) = match stray::find(text) {
         Some(stray) => (stray.to_string(), stray.fix()),
@@ -39,10 +47,37 @@ pub(super) fn setting(key: &Decl, text: &str, origin: &Origin) -> Option<Warning
 pub(super) fn cloud_variable(name: &OsStr, value: &OsStr) -> Option<Warning> {
     let is_of_cloud = |name: &&str| ["AWS_", "AZURE_", "GOOGLE_"].iter().any(|prefix| name.starts_with(prefix));
     let name = name.to_str().filter(is_of_cloud)?;
+    let value = value.to_str()?;
+
+    let lacks_scheme = name.starts_with("AWS_ENDPOINT_URL") && !value.is_empty() && !value.contains("://");
+    if lacks_scheme {
+        let hint = "start it with https:// or http://".into();
+        return Some(Warning { message: format!("variable {name} is not a URL"), hint });
+    }
+
     // The SDK expands `~` in the paths of its configuration files.
-    let stray = stray::find(value.to_str()?.trim_start_matches("~/"))?;
+    let stray = stray::find(value.trim_start_matches("~/"))?;
     Some(Warning {
         message: format!("variable {name} {stray}, which is used as part of the value"),
         hint: stray.fix().into(),
     })
+}
+
+/// Warns about a setting of plain etcd, which e2d's etcd does not inherit.
+pub(super) fn etcd_variable(name: &OsStr) -> Option<Warning> {
+    let name = name.to_str()?;
+
+    // Kubernetes sets other `ETCD_` variables for a Service named etcd.
+    let hint = match name.strip_prefix("ETCD_")? {
+        "DATA_DIR" => "use E2D_DATA_DIR",
+        "NAME" => "use E2D_NAME",
+        "LISTEN_CLIENT_URLS" | "ADVERTISE_CLIENT_URLS" => "use E2D_CLIENT_ADDR and E2D_HOST",
+        "LISTEN_PEER_URLS" | "INITIAL_ADVERTISE_PEER_URLS" => "use E2D_PEER_ADDR and E2D_HOST",
+        "INITIAL_CLUSTER" => "use E2D_REQUIRED_CLUSTER_SIZE and E2D_BOOTSTRAP_ADDRS",
+        "CERT_FILE" | "KEY_FILE" | "TRUSTED_CA_FILE" => "use E2D_SERVER_CERT, E2D_SERVER_KEY and E2D_CA_CERT",
+        "QUOTA_BACKEND_BYTES" => "use E2D_ETCD_QUOTA_BYTES",
+        "AUTO_COMPACTION_RETENTION" => "use E2D_ETCD_COMPACTION",
+        _ => return None,
+    };
+    Some(Warning { message: format!("variable {name} is ignored"), hint: hint.into() })
 }

@@ -81,7 +81,7 @@ async fn stopped(checks: &mut Checks, config: &RunConfig) {
         }
     };
     let Some(membership) = state.place else {
-        return checks.ok(NAME, "e2d has not joined a cluster on this machine yet");
+        return checks.ok(NAME, format!("no node has joined one yet in {data_dir}; --data-dir selects another"));
     };
 
     // etcd can outlive the daemon, so look for a process that uses the data directory.

@@ -9,7 +9,7 @@ use crate::disk::{RESTORED_DATABASE, SCRATCH, foreign_owner, store_dir};
 use crate::drill;
 use crate::engine::Engine;
 use crate::engine::replica::Replicator;
-use crate::key_files::{self, Certificates};
+use crate::key_files::{self, CertificateError, Certificates};
 use crate::store;
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_backup::replica::KeyedStore;
@@ -248,8 +248,15 @@ fn replicator(
 fn load_certificates(keys: &Keys, network: &Network, is_new: bool) -> Result<Certificates, Failure> {
     super::renewal::reissue_future_certificates(keys);
     Certificates::load(keys, network, is_new).map_err(|error| {
+        let usual_hint = match error {
+            CertificateError::Refused { .. } => {
+                "issue this node's certificates from that CA with `e2d pki gencerts --hosts ADDRESS`; `e2d pki inspect` \
+                 shows the current ones"
+            }
+            CertificateError::Unusable { .. } => "check the files with `e2d pki inspect`; nothing was changed",
+        };
         let hint = error.date_hint(keys);
-        let hint = hint.as_deref().unwrap_or("check the files with `e2d pki inspect`; nothing was changed");
+        let hint = hint.as_deref().unwrap_or(usual_hint);
         key_failure(Code::CertificateInvalid, error.into(), hint)
     })
 }

@@ -2,19 +2,24 @@
 
 use crate::machine::{Machine, WAIT_TIMEOUT, e2d_with_mounts, log_gate};
 use anyhow::{Context as _, Result};
-use e2d_testkit::{EtcdVersion, wait_for};
+use e2d_testkit::{EtcdVersion, Process, wait_for, wait_for_text};
 use e2d_tests_cli::CommandOutput;
+use std::process::Command;
 
 /// Hides the host's services and the test's `./data`. The AWS SDK needs the CA certificates.
 const EMPTY_HOST: &str = "mount -t tmpfs none /var/lib; cp -r /etc/ssl/certs /var/lib; mount -t tmpfs none /etc
     mkdir /etc/e2d /etc/ssl; mv /var/lib/certs /etc/ssl; cd /etc";
 
-/// Runs a command on a host that has only what the shell commands in `setup` create.
+/// Returns a command for a host that has only what the shell commands in `setup` create.
+fn command_on_host(machine: &Machine, setup: &str, arguments: &[&str]) -> Command {
+    let mut command = e2d_with_mounts(machine, &format!("{EMPTY_HOST}; {setup}"), arguments);
+    command.env("E2D_ETCD_BIN_DIR", &machine.etcd).env("AWS_EC2_METADATA_DISABLED", "true");
+    command
+}
+
 fn run_on_host(machine: &Machine, setup: &str, line: &str) -> Result<CommandOutput> {
     let arguments: Vec<&str> = line.split(' ').collect();
-    let mut command = e2d_with_mounts(machine, &format!("{EMPTY_HOST}; {setup}"), &arguments);
-    command.env("E2D_ETCD_BIN_DIR", &machine.etcd);
-    Ok(command.env("AWS_EC2_METADATA_DISABLED", "true").output()?.into())
+    Ok(command_on_host(machine, setup, &arguments).output()?.into())
 }
 
 #[test]
@@ -90,16 +95,28 @@ fn a_missing_backup_directory_is_named_in_a_warning_and_in_the_headline() -> Res
 #[test]
 fn a_node_that_cannot_start_says_why() -> Result<()> {
     let machine = Machine::new("no-start", EtcdVersion::DEFAULT)?;
-    let small_disk = "mkdir small; mount -t tmpfs -o size=40m none small";
 
-    for (line, expected) in [
-        ("run --data-dir small/data", "error: InsufficientDiskSpace: "),
-        ("run --data-dir data --host 192.0.2.9 --insecure", "does not have that address; set --host"),
+    let output = run_on_host(&machine, ":", "run --data-dir data --host 192.0.2.9 --insecure")?;
+
+    assert_eq!(output.code, 75, "{output:#?}");
+    assert!(output.stderr.contains("does not have that address; set --host"), "{output:#?}");
+    machine.passed(&log_gate())
+}
+
+#[test]
+fn a_node_that_waits_for_a_disk_logs_the_remedy() -> Result<()> {
+    let machine = Machine::new("unusable-disk", EtcdVersion::DEFAULT)?;
+
+    for (options, arguments, expected) in [
+        ("size=40m", ["run", "--data-dir", "disk/data"], "etcd's log needs 64000000"),
+        ("ro", ["run", "--snapshot-url", "file:///etc/disk/"], "`ReadWritePaths=`"),
     ] {
-        let output = run_on_host(&machine, small_disk, line)?;
+        let setup = format!("mkdir disk; mount -t tmpfs -o {options} none disk");
+        let log = machine.data.with_file_name(format!("{options}.out"));
+        let node = Process::spawn("e2d", &mut command_on_host(&machine, &setup, &arguments), &log)?;
 
-        assert_eq!(output.code, 75, "{line}: {output:#?}");
-        assert!(output.stderr.contains(expected), "{line}: {output:#?}");
+        wait_for_text(WAIT_TIMEOUT, expected, || node.log())?;
+        Machine::stop(node)?;
     }
     machine.passed(&log_gate())
 }
@@ -118,6 +135,29 @@ fn a_copy_of_a_data_directory_is_not_used_by_the_originals_etcd() -> Result<()> 
     assert!(!output.stderr.contains("found running etcd process"), "{output:#?}");
 
     Machine::stop(node)?;
+    machine.passed(&log_gate())
+}
+
+#[test]
+fn a_wrong_setting_gets_the_right_one() -> Result<()> {
+    let machine = Machine::new("settings", EtcdVersion::DEFAULT)?;
+    let full_store = "mkdir full; mount -t tmpfs -o size=4k none full; head -c 4096 /dev/zero > full/other";
+
+    for (setup, line, expected) in [
+        (full_store, "doctor --snapshot-url file:///etc/full/", "free space in the backup store"),
+        ("export ETCD_DATA_DIR=old", "run --etcd-bin-dir /absent", "use E2D_DATA_DIR"),
+        ("export AWS_ENDPOINT_URL=127.0.0.1:9", "doctor", "AWS_ENDPOINT_URL is not a URL"),
+        (":", "doctor -n 3 --insecure --host 127.0.0.1 --bootstrap-addrs 127.0.0.2:2380", "one of etcd's ports"),
+        ("echo E2D_NAME=a > a.env", "run --config a.env", "this is an environment file"),
+        (":", "run --cert-file a", "use `--server-cert`"),
+        (":", "agent --s3-endpoint a", "AWS_ENDPOINT_URL"),
+        (":", "snapshot export a.db", "--to FILE"),
+    ] {
+        let output = run_on_host(&machine, setup, line)?;
+
+        let printed = format!("{}{}", output.stdout, output.stderr);
+        assert!(printed.contains(expected), "{line}: {output:#?}");
+    }
     machine.passed(&log_gate())
 }
 

@@ -280,7 +280,10 @@ impl RestoreArgs {
     fn summary(&self, revision: Revision, counts: &BTreeMap<Action, u64>) -> String {
         if counts.is_empty() {
             let hint = if self.prefix { "" } else { " To select all keys with this prefix, add --prefix." };
-            return format!("There is nothing to restore from revision {revision}.{hint}\n");
+            return format!(
+                "There is nothing to restore from revision {revision}.{hint}\n\
+                 To undo a change that `e2d keys log` shows, pass the revision before it.\n"
+            );
         }
         let part = |(action, count): (&Action, &u64)| {
             let text = match (action, self.yes) {
