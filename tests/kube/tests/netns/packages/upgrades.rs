@@ -13,6 +13,12 @@ use std::time::Duration;
 const KEY_PREFIX: &str = "write/";
 const PACE: Pace = Pace::Sequential { pause: Duration::from_millis(10), timeout: TIMEOUT };
 
+/// Unlike the guide's commands, these work with a release that does not find its installed service.
+const START_RELEASED_SERVICE: &str = "install -d -m 0700 -o etcd -g etcd /var/lib/etcd /var/lib/etcd/backups
+    echo E2D_SNAPSHOT_URL=file:///var/lib/etcd/backups/ >> /etc/e2d/e2d.env
+    systemctl enable --now e2d
+    e2d status --data-dir /var/lib/etcd/data";
+
 fn start_writing(machine: &Machine) -> Result<Writer> {
     let namespace = machine.network_namespace()?;
     Writer::start(None, &WriteHistory::default(), PACE, async move || {
@@ -62,7 +68,7 @@ fn upgrade_under_write_load(packages: &[&str], block: &str) -> Result<()> {
     for name in packages {
         run(&format!("apt-get install --yes ./released/{name}_*.deb; {name} --version | grep 8f091764"))?;
     }
-    follow_guide(&machine, START_SERVICE)?;
+    run(START_RELEASED_SERVICE)?;
     let before = processes(&machine)?;
     let writer = start_writing(&machine)?;
     wait_for_more_writes(&writer)?;
