@@ -85,9 +85,9 @@ nodeSelector: {}
 tolerations: []
 priorityClassName: ""
 
-# The pause between two members during an upgrade. It must outlast DNS caches.
-minReadySeconds: 30
-# A graceful stop backs up the last writes, which can take a snapshot.
+# How long your DNS caches a record. A member does not stop until this long after another has moved.
+dnsCacheSeconds: 30
+# A graceful stop waits for that, and then backs up the last writes, which can take a snapshot.
 terminationGracePeriodSeconds: 120
 
 # If you set a memory limit, allow for the second etcd that a restore drill starts.

@@ -149,9 +149,10 @@ impl Context {
 /// Starts the admin socket, and the metrics and probe listeners that are configured.
 async fn listen(context: &Context, service: AdminService) -> Result<(), Failure> {
     let config = &context.config;
+    let last_move = http::peer_moves::follow(service.picture.clone());
     let listeners = [
         (config.metrics_addr, Endpoints::Agent, "--metrics-addr"),
-        (config.probe_addr, Endpoints::Probes, "--probe-addr"),
+        (config.probe_addr, Endpoints::Probes { last_move }, "--probe-addr"),
     ];
     for (address, endpoints, flag) in listeners {
         let Some(address) = address else { continue };

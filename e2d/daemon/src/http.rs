@@ -1,7 +1,9 @@
 //! Serves `/metrics`, `/metrics/etcd`, `/healthz` and `/readyz`, over plain HTTP on loopback or over mutual TLS.
-//! `--probe-addr` serves only the last two, over plain HTTP.
+//! `--probe-addr` serves only the last two and `/peers-stable-seconds`, over plain HTTP.
 //!
 //! Only GET and HEAD are allowed. Timeouts and limits on headers and connections bound what a client can cost (S22).
+
+pub(crate) mod peer_moves;
 
 use crate::metrics::{self, PublishedState};
 use crate::status::health::MAX_AGE;
@@ -49,14 +51,15 @@ pub(crate) async fn listen(address: SocketAddr) -> Result<TcpListener, ListenErr
 /// The path at which etcd's own metrics are proxied. etcd's metrics listener checks no client certificate, and a
 /// certificate that its other listeners accept gives full access to the data.
 const ETCD_METRICS_PATH: &str = "/metrics/etcd";
+const PEERS_STABLE_PATH: &str = "/peers-stable-seconds";
 /// The timeout for scraping etcd's metrics.
 const ETCD_SCRAPE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// What a listener serves.
 #[derive(Clone)]
 pub(crate) enum Endpoints {
-    /// Only `/healthz` and `/readyz`, whose replies are constant text.
-    Probes,
+    /// Only `/healthz` and `/readyz`, whose replies are constant text, and the time since a peer moved.
+    Probes { last_move: peer_moves::LastMove },
     /// Also an agent's metrics.
     Agent,
     /// Also the metrics, including those of the etcd in this data directory.
@@ -120,7 +123,10 @@ async fn serve_connection(stream: impl AsyncRead + AsyncWrite + Unpin, state: Se
         async move {
             let (method, path) = (request.method(), request.uri().path());
             let data_dir = match endpoints {
-                Endpoints::Probes => return Ok(respond_to_probe(method, path, &current)),
+                Endpoints::Probes { last_move } => {
+                    let stable_for = last_move.borrow().map(|moved_at| moved_at.elapsed());
+                    return Ok(respond_to_probe(method, path, &current, stable_for));
+                }
                 Endpoints::Agent => return Ok(respond(method, path, &current, None)),
                 Endpoints::All { data_dir } => data_dir,
             };
@@ -145,9 +151,18 @@ fn is_read_only(method: &Method) -> bool {
     matches!(*method, Method::GET | Method::HEAD)
 }
 
-fn respond_to_probe(method: &Method, path: &str, published: &PublishedState) -> Response<Full<Bytes>> {
+/// `stable_for` is the time since a peer last moved, if this node has had a peer.
+fn respond_to_probe(
+    method: &Method,
+    path: &str,
+    published: &PublishedState,
+    stable_for: Option<Duration>,
+) -> Response<Full<Bytes>> {
     if matches!(path, "/healthz" | "/readyz") {
         return respond(method, path, published, None);
+    }
+    if let Some(stable_for) = stable_for.filter(|_| path == PEERS_STABLE_PATH && is_read_only(method)) {
+        return Response::new(Full::new(Bytes::from(format!("{}\n", stable_for.as_secs()))));
     }
 
     let mut response = Response::new(Full::new(Bytes::from("not found; use /healthz or /readyz\n")));
@@ -243,8 +258,9 @@ mod tests {
     #[test]
     fn probe_listener_serves_no_metrics() {
         let published = published_state(false, "stopped", Duration::ZERO);
-        let code = |path| respond_to_probe(&Method::GET, path, &published).status().as_u16();
-        assert_eq!(["/healthz", "/readyz", "/metrics", ETCD_METRICS_PATH].map(code), [200, 503, 404, 404]);
+        let code = |path| respond_to_probe(&Method::GET, path, &published, Some(Duration::ZERO)).status().as_u16();
+        assert_eq!(["/healthz", "/readyz", PEERS_STABLE_PATH].map(code), [200, 503, 200]);
+        assert_eq!(["/metrics", ETCD_METRICS_PATH].map(code), [404, 404]);
     }
 
     /// S22: other methods, oversized headers and slow clients are rejected cheaply.

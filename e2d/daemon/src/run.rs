@@ -235,7 +235,8 @@ async fn listen(context: &Context, service: admin::AdminService) -> Result<Vec<J
 
     if let Some(address) = network.probe() {
         let probes = http::listen(address).await.map_err(|error| listen_failed(error, "--probe-addr"))?;
-        let published = http::ServerState { published: service.picture.clone(), endpoints: http::Endpoints::Probes };
+        let endpoints = http::Endpoints::Probes { last_move: http::peer_moves::follow(service.picture.clone()) };
+        let published = http::ServerState { published: service.picture.clone(), endpoints };
         listeners.push(tokio::spawn(http::serve(probes, None, published)));
     }
 

@@ -56,7 +56,7 @@ spec:
   serviceName: {{ $cluster.name }}-headless
   # No member is ready before a majority has started.
   podManagementPolicy: Parallel
-  minReadySeconds: {{ int .Values.minReadySeconds }}
+  # No minReadySeconds: in an update, Kubernetes 1.37 deletes all the Pods that have been ready for less, at once.
   selector: {{ toJson $members }}
   template:
     metadata:
@@ -108,6 +108,17 @@ spec:
             {{- if .Values.metrics.enabled }}
             - {name: metrics, containerPort: 7982}
             {{- end }}
+          # A peer that has just moved may be reachable only for some members, so quorum still needs this one.
+          lifecycle:
+            preStop:
+              exec:
+                command:
+                  - sh
+                  - -c
+                  - |
+                    stable=$(wget -q -Y off -T 2 -O - "http://$E2D_ADVERTISE_HOST:7979/peers-stable-seconds") || exit 0
+                    left=$(({{ int .Values.dnsCacheSeconds }} - stable))
+                    [ "$left" -le 0 ] || sleep "$left"
           readinessProbe:
             httpGet: {port: probes, path: /readyz}
             periodSeconds: 2

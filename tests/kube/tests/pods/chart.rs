@@ -103,6 +103,17 @@ fn a_pause_keeps_the_claim_template_and_a_resize_changes_it() -> Result<()> {
     Ok(())
 }
 
+/// With `minReadySeconds`, Kubernetes 1.37 updates all the Pods that have just become ready at once.
+#[test]
+fn restarts_are_spaced_out_by_a_hook() -> Result<()> {
+    let manifest = Manifest::render(&json!({"dnsCacheSeconds": 45}))?;
+    let hook = manifest.pod()["containers"][0]["lifecycle"]["preStop"].to_string();
+
+    assert_eq!(manifest.all("StatefulSet")[0]["spec"]["minReadySeconds"], Value::Null);
+    assert!(hook.contains("45 - stable"), "{hook}");
+    Ok(())
+}
+
 #[test]
 fn with_existing_secrets_nothing_has_access_to_kubernetes() -> Result<()> {
     let manifest = Manifest::render(&json!({"gossipSecret": "gossip", "tls": {"secret": "certificates"}}))?;

@@ -4,7 +4,7 @@ use crate::netns::release::{GUIDE, Release, TIMEOUT, block, start_cluster, step}
 use anyhow::{Context, Result, bail, ensure};
 use e2d_testkit::{wait_for, wait_for_text};
 
-const FLAGS: &str = "--set auth.secret=root,metrics.enabled=true,minReadySeconds=1";
+const FLAGS: &str = "--set auth.secret=root,metrics.enabled=true,dnsCacheSeconds=1";
 const AS_ROOT: &str = r#"sh -c 'ETCDCTL_USER=root:$(cat /etc/e2d/auth/password) etcdctl "$@"' etcdctl"#;
 const KEYS: &str = "kubectl get secret etcd-gossip etcd-ca --output jsonpath={.items[*].data}";
 

@@ -14,6 +14,9 @@ const KILL_MEMBERS: &str = r#"[ -d /volumes ] || exit 0
     done
     wait"#;
 
+/// The chart's default.
+const DNS_CACHE: Duration = Duration::from_secs(30);
+
 struct Failure {
     name: &'static str,
     cause: fn(&Release<'_>) -> Result<()>,
@@ -67,20 +70,23 @@ fn delete(release: &Release<'_>, objects: &str) -> Result<()> {
     release.run(&format!("kubectl delete {objects}")).map(drop)
 }
 
-/// Fails unless two members are ready throughout.
+/// Fails unless two members are ready throughout, and the members restart a DNS cache's lifetime apart.
 fn upgrade_image(release: &Release<'_>) -> Result<()> {
     const NEXT: &str = "localhost/e2d:next";
     let current = &release.pod_fields(".spec.containers[0].image")?[0];
     release.cluster.on_all(&format!("ctr --namespace k8s.io images tag {current} {NEXT}"))?;
 
+    let started = Instant::now();
     release.upgrade(&format!("--set image={NEXT}"))?;
 
-    let deadline = Instant::now() + TIMEOUT;
+    let deadline = started + TIMEOUT;
     while release.pod_fields(".spec.containers[0].image")? != [NEXT; 3] {
         ensure!(release.ready_pods()? >= 2, "two members are down at once: {}", release.describe());
         ensure!(Instant::now() < deadline, "the upgrade is stuck: {}", release.describe());
         std::thread::sleep(Duration::from_secs(1));
     }
+
+    ensure!(started.elapsed() >= 2 * DNS_CACHE, "a member did not wait for the previous one's address");
     Ok(())
 }
 
