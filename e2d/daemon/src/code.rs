@@ -2,6 +2,8 @@
 //!
 //! `e2d/daemon/src/codes.toml` has the meaning of each code, and what to do about it.
 
+pub(crate) mod remedy;
+
 use std::fmt;
 
 /// The stable name of a startup failure, a denied request, a degraded condition or a logged failure.

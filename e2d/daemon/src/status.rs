@@ -18,7 +18,6 @@ pub(crate) mod members;
 pub(crate) mod names;
 pub(crate) mod notes;
 pub(crate) mod offline;
-pub(crate) mod remedy;
 pub(crate) mod render;
 pub(crate) mod stall;
 pub(crate) mod text;

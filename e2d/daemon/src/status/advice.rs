@@ -2,8 +2,8 @@
 //!
 //! Only advice that depends on run-time values is here. The rest is in `codes.toml`.
 
-use super::remedy::{self, Row};
 use super::waits::{Blocked, explain, replica_restore_flags};
+use crate::code::remedy::{self, Row};
 use e2d_core::base::id::{Epoch, LineageId, NodeId};
 use e2d_core::base::quorum;
 use e2d_core::decision::reason::Reason;

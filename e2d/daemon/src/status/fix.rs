@@ -1,9 +1,9 @@
 //! Turns the remedies of the current conditions into complete commands. Pure.
 
 use super::members::State;
-use super::remedy::{self, Remedy, Row};
 use super::{full_disk, health};
 use crate::code::Code as Run;
+use crate::code::remedy::{self, Remedy, Row};
 use crate::proto::{Fix, Recovery, StatusReply};
 use e2d_core::base::code::Code as Core;
 use jiff::Timestamp;

@@ -3,10 +3,10 @@
 use super::advice::advice;
 use super::convert::{self, condition, remembered};
 use super::names::Names;
-use super::remedy::{self, Row};
 use super::waits::{explain, ignored_peers};
 use super::{backups, fix, full_disk, health};
 use crate::code::Code as Run;
+use crate::code::remedy::{self, Row};
 use crate::config::{RunConfig, Security};
 use crate::metrics::{self, PublishedState, Stats};
 use crate::proto::{

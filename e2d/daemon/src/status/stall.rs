@@ -1,6 +1,7 @@
 //! Decides when a wait has kept a node from serving for long enough to deserve a warning.
 
-use super::{health, remedy};
+use super::health;
+use crate::code::remedy;
 use crate::proto::{Health, StatusReply};
 use e2d_core::base::code::Code;
 use e2d_core::base::time::Moment;

@@ -1,8 +1,8 @@
 //! Marks the rows that every healthy cluster logs. Failures and operator requests are never routine. Pure.
 
 use super::rows::{Row, State};
+use crate::code::remedy;
 use crate::journal::Topic;
-use crate::status::remedy;
 use e2d_core::base::code::Code;
 
 /// Any wait that is shorter than this is routine, such as one for an election.

@@ -20,26 +20,26 @@ struct Section {
 
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(super) struct Row {
+pub(crate) struct Row {
     code: String,
-    pub(super) remedy: Remedy,
+    pub(crate) remedy: Remedy,
     #[serde(rename = "meaning")]
     _meaning: IgnoredAny,
     step: String,
     #[serde(default, rename = "note")]
     _note: IgnoredAny,
     #[serde(default)]
-    pub(super) advice: bool,
+    pub(crate) advice: bool,
     #[serde(default)]
-    pub(super) degrades: bool,
-    pub(super) next: Option<String>,
-    pub(super) command: Option<Command>,
+    pub(crate) degrades: bool,
+    pub(crate) next: Option<String>,
+    pub(crate) command: Option<Command>,
 }
 
 /// How a condition ends.
 #[derive(Clone, Copy, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub(super) enum Remedy {
+pub(crate) enum Remedy {
     Automatic,
     Manual,
     Recover,
@@ -48,14 +48,14 @@ pub(super) enum Remedy {
 }
 
 #[derive(Deserialize)]
-pub(super) struct Command {
-    pub(super) run: String,
-    pub(super) when: String,
+pub(crate) struct Command {
+    pub(crate) run: String,
+    pub(crate) when: String,
 }
 
 impl Row {
     /// Returns the step in the style of a status line: "Stop it. Then retry." becomes "stop it; then retry".
-    pub(super) fn step(&self) -> String {
+    pub(crate) fn step(&self) -> String {
         let clause = |sentence: &str| {
             let (first, rest) = sentence.split_at_checked(1).unwrap_or(("", sentence));
             format!("{}{rest}", first.to_lowercase())
@@ -65,7 +65,7 @@ impl Row {
 }
 
 /// Returns the row of a reason code, or `None` for an unknown code from a newer daemon.
-pub(super) fn of(reason: &str) -> Option<&'static Row> {
+pub(crate) fn of(reason: &str) -> Option<&'static Row> {
     ROWS.get(reason)
 }
 
