@@ -1,6 +1,6 @@
 //! Conditions that put the cluster at risk. Each shows in `e2d status`, in the log and in `e2d_degraded`.
 
-use crate::code::Code;
+use crate::code::{Code, remedy};
 use crate::proto::Condition;
 use e2d_core::base::code::Code as CoreCode;
 use std::collections::BTreeMap;
@@ -42,7 +42,8 @@ impl Degraded {
         debug_assert!(reasons().contains(&reason), "{reason} is not a degraded condition");
         let before = all.entry(reason.clone()).or_default();
         if messages.len() > before.len() {
-            tracing::warn!(reason, detail = messages.join("; "), "degraded");
+            let hint = remedy::of(&reason).map(remedy::Row::step);
+            tracing::warn!(reason, detail = messages.join("; "), hint, "degraded");
         } else if messages.is_empty() && !before.is_empty() {
             tracing::info!(reason, "no longer degraded");
         }
@@ -58,5 +59,18 @@ impl Degraded {
             self.messages(reason.clone()).into_iter().map(move |message| Condition { reason: reason.clone(), message })
         };
         reasons().into_iter().flat_map(of).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_condition_has_a_hint_that_suits_a_log() {
+        for reason in reasons() {
+            let hint = remedy::of(&reason).unwrap().step();
+            assert!(!hint.contains("]("), "the hint of {reason} has a link: {hint}");
+        }
     }
 }

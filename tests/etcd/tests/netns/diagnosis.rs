@@ -95,6 +95,8 @@ fn peer_certificate_from_another_ca_is_diagnosed_on_both_sides() -> Result<()> {
         "member first is rejected: certificate signed by unknown",
     )?;
     assert_eq!(status["health"]["state"], "degraded");
+    ensure!(cluster.log(2)?.contains("e2d pki gencerts"), "the warning lacks the remedy");
+
     cluster.set_certificate_fault("peer", CertificateFault::Valid)?;
     cluster.wait_healthy("with a valid certificate")?;
     wait_for_health(&cluster, 2, "", "etcd is serving")?;
