@@ -122,6 +122,7 @@ pub(crate) async fn run(
                     Err(error) => DeltaProgress::Stalled(after, chain(&error)),
                 }
             }
+            SessionEnd::StoreFull(error) => DeltaProgress::StoreFull(recording.from, error),
             SessionEnd::Failed(error) => {
                 tracing::debug!(error, "restarting the delta writer");
                 DeltaProgress::Stalled(recording.from, error)

@@ -3,6 +3,7 @@
 use super::poller::StorePoll;
 use crate::code::Code;
 use crate::metrics::{DeltaCoverage, Stats};
+use crate::store::remedy::FREE_SPACE;
 use e2d_agent::{ChainBreak, Upload};
 use e2d_core::base::id::Revision;
 use e2d_core::observe::{StoreView, World};
@@ -12,7 +13,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// How long backups must lag before the upload error is reported.
+/// How long backups must lag before an upload error is reported, unless the store is full.
 const LAG_WARNING: Duration = Duration::from_secs(30);
 
 /// The progress of the delta writer.
@@ -26,6 +27,8 @@ pub(crate) enum DeltaProgress {
     Restarted(Revision, ChainBreak),
     /// Uploads after this revision are failing with this error.
     Stalled(Revision, String),
+    /// Like `Stalled`, but retries are unlikely to help.
+    StoreFull(Revision, String),
 }
 
 /// Records a poll of a store that the driver has accepted as its own.
@@ -68,28 +71,41 @@ pub(crate) fn on_delta(world: &mut World, stats: &mut Arc<Stats>, progress: Delt
         // The chain of deltas broke. The new one needs a snapshot at or after this revision.
         DeltaProgress::Restarted(at, _) => world.record_begins = Some(at),
         DeltaProgress::Stalled(through, why) => {
-            // If no upload has succeeded yet, start measuring the lag now.
-            if stats.changes.is_none() && deltas::are_restorable(world) {
-                set_backed_up_revision(stats, through);
-            }
+            start_measuring_lag(world, stats, through);
 
-            // A brief stall is not reported, and a long one is logged once.
-            let is_new_stall = stats.not_recorded.is_empty();
-            match stats.changes {
-                Some(DeltaCoverage { complete_at, .. }) if complete_at.elapsed() < LAG_WARNING => return,
-                Some(DeltaCoverage { through, .. }) if is_new_stall => {
-                    tracing::warn!(
-                        %through,
-                        error = why,
-                        reason = %Code::DeltaUploadFailed,
-                        "delta uploads are failing; recent writes are not backed up"
-                    );
-                }
-                _ => {}
+            let is_brief = stats.changes.is_some_and(|changes| changes.complete_at.elapsed() < LAG_WARNING);
+            if !is_brief {
+                report_stall(stats, why, "run `e2d doctor`, which tests the backup store");
             }
-            Arc::make_mut(stats).not_recorded = why;
+        }
+        DeltaProgress::StoreFull(through, why) => {
+            start_measuring_lag(world, stats, through);
+            report_stall(stats, why, FREE_SPACE);
         }
     }
+}
+
+/// Has an effect only if no upload has succeeded yet.
+fn start_measuring_lag(world: &World, stats: &mut Arc<Stats>, through: Revision) {
+    if stats.changes.is_none() && deltas::are_restorable(world) {
+        set_backed_up_revision(stats, through);
+    }
+}
+
+/// Puts the error into the status, and logs it once for each stall.
+fn report_stall(stats: &mut Arc<Stats>, error: String, hint: &str) {
+    let is_new_stall = stats.not_recorded.is_empty();
+    if is_new_stall && let Some(DeltaCoverage { through, .. }) = stats.changes {
+        tracing::warn!(
+            %through,
+            error,
+            hint,
+            reason = %Code::DeltaUploadFailed,
+            "delta uploads are failing; recent writes are not backed up"
+        );
+    }
+
+    Arc::make_mut(stats).not_recorded = error;
 }
 
 fn set_backed_up_revision(stats: &mut Arc<Stats>, through: Revision) {

@@ -2,7 +2,7 @@
 
 use crate::machine::{Machine, WAIT_TIMEOUT, e2d_with_mounts, log_gate};
 use anyhow::{Result, ensure};
-use e2d_testkit::{EtcdVersion, LogGate, is_serving, set_mode, wait_for};
+use e2d_testkit::{EtcdVersion, LogGate, is_serving, set_mode, wait_for, wait_for_text};
 use e2d_tests_cli::CommandOutput;
 
 fn machine(scenario: &str) -> Result<Machine> {
@@ -140,8 +140,15 @@ fn full_store_is_reported_and_the_node_keeps_serving() -> Result<()> {
     }
     wait_for_snapshot_failure(&machine)?;
     machine.etcdctl(&[], "put after full")?;
+
+    wait_for_text(WAIT_TIMEOUT, "DeltaUploadFailed", || node.log())?;
+    let log = node.log()?;
+    let warning = log.lines().find(|line| line.contains("DeltaUploadFailed")).unwrap_or_default();
+    ensure!(warning.contains("free space in the backup store"), "the warning lacks the remedy: {warning}");
+
     Machine::stop(node)?;
     let gate = log_gate()
+        .allow("DeltaUploadFailed", "the store rejects deltas")
         .allow("action failed", "the store rejects snapshots")
         .allow("WritesNotBackedUp", "the store rejects the last writes");
     machine.passed(&gate.allow("FinalDeltaFailed", "the store rejects deltas"))

@@ -114,7 +114,7 @@ fn full_or_read_only_store_does_not_stop_etcd() -> Result<()> {
     set_store_mode(0o700)?;
     wait_for_backup(&cluster)?;
     cluster.assert_no_loss("after store failures")?;
-    cluster.finish(&log_gate())
+    cluster.finish(&log_gate().allow("DeltaUploadFailed", "the store is full"))
 }
 
 /// Waits until the status reports a snapshot with the latest acknowledged write.

@@ -9,7 +9,7 @@ use e2d_backup::database::{Lease, Record};
 use e2d_backup::delta::{self, ChainEnd, Delta, EncodedDelta, RevisionDigest, Stream, WriteError, Writer};
 use e2d_backup::replica::Route;
 use e2d_backup::restorable::Auditor;
-use e2d_backup::store::Disposition;
+use e2d_backup::store::{Disposition, StoreError};
 use e2d_core::base::id::{Digest, Nonce, Revision};
 use e2d_core::plan::deltas::DeltaStream;
 use e2d_etcd::client::{Change, Changes, Client, Kind};
@@ -47,6 +47,8 @@ pub(super) enum SessionEnd {
     Diverged(Revision, String),
     /// A request to etcd or the backup store failed.
     Failed(String),
+    /// The backup store has no space for a delta.
+    StoreFull(String),
 }
 
 impl SessionEnd {
@@ -54,7 +56,7 @@ impl SessionEnd {
     pub(super) fn breaks_before(&self, revision: Revision) -> bool {
         match self {
             Self::Unreadable(after, _) | Self::Broken(after, _) | Self::Diverged(after, _) => *after < revision,
-            Self::Cancelled | Self::Failed(_) => false,
+            Self::Cancelled | Self::Failed(_) | Self::StoreFull(_) => false,
         }
     }
 }
@@ -300,9 +302,14 @@ impl Session {
         let stored = async {
             let mut delay = Duration::from_millis(100);
             while let Err(end) = self.upload_once().await {
-                let SessionEnd::Failed(error) = end else { return Err(end) };
-                tracing::debug!(error, "failed to upload delta; retrying");
-                let _ = events.send(DeltaProgress::Stalled(self.batch.follows, error).into()).await;
+                let progress = match end {
+                    SessionEnd::Failed(error) => DeltaProgress::Stalled(self.batch.follows, error),
+                    SessionEnd::StoreFull(error) => DeltaProgress::StoreFull(self.batch.follows, error),
+                    end => return Err(end),
+                };
+                tracing::debug!(?progress, "failed to upload delta; retrying");
+                let _ = events.send(progress.into()).await;
+
                 tokio::time::sleep(delay).await;
                 delay = (delay * 2).min(RETRY_DELAY);
             }
@@ -369,8 +376,10 @@ impl Session {
     }
 
     fn classify(&self, error: &WriteError) -> SessionEnd {
+        let is_store_full = matches!(error, WriteError::Store { source: StoreError::Full { .. }, .. });
         match error.disposition() {
             Disposition::Fatal => SessionEnd::Broken(self.batch.follows, chain(error)),
+            _ if is_store_full => SessionEnd::StoreFull(chain(error)),
             _ => SessionEnd::Failed(chain(error)),
         }
     }
