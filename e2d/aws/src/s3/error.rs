@@ -139,3 +139,27 @@ fn summarize_missing_credentials(report: &str) -> Option<String> {
     let cause = profile.map(|cause| format!(" ({cause})")).unwrap_or_default();
     Some(format!("no AWS credentials{cause}; set AWS_PROFILE or AWS_ACCESS_KEY_ID, or use an instance role"))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn remedy_of(code: &str) -> Option<&'static str> {
+        let response = ErrorResponse { status: 403, code: code.into(), message: String::new() };
+        remedy(&StoreError::Denied { object: "s3://bucket/lineage".into(), source: response.into() })
+    }
+
+    #[test]
+    fn an_error_code_leads_to_the_setting_at_fault() {
+        for (code, setting) in [
+            ("NoSuchBucket", "AWS_ENDPOINT_URL"),
+            ("SignatureDoesNotMatch", "AWS_SECRET_ACCESS_KEY"),
+            ("InvalidAccessKeyId", "AWS_ACCESS_KEY_ID"),
+            ("PermanentRedirect", "AWS_REGION"),
+        ] {
+            assert!(remedy_of(code).unwrap().contains(setting), "{code}");
+        }
+
+        assert_eq!(remedy_of("SlowDown"), None);
+    }
+}

@@ -107,11 +107,20 @@ fn a_pause_keeps_the_claim_template_and_a_resize_changes_it() -> Result<()> {
 #[test]
 fn restarts_are_spaced_out_by_a_hook() -> Result<()> {
     let manifest = Manifest::render(&json!({"dnsCacheSeconds": 45}))?;
-    let hook = manifest.pod()["containers"][0]["lifecycle"]["preStop"].to_string();
+    let command = &manifest.pod()["containers"][0]["lifecycle"]["preStop"]["exec"]["command"];
+    let hook = command[2].as_str().context("the hook has no script")?;
 
     assert_eq!(manifest.all("StatefulSet")[0]["spec"]["minReadySeconds"], Value::Null);
-    assert!(hook.contains("45 - stable"), "{hook}");
+    assert_eq!(seconds_slept(hook, "echo 5")?, "40");
+    assert_eq!(seconds_slept(hook, "echo 45")?, "");
+    assert_eq!(seconds_slept(hook, "false")?, "", "the hook waits although e2d does not answer");
     Ok(())
+}
+
+/// Runs the hook with a shell command in place of its request to e2d.
+fn seconds_slept(hook: &str, response: &str) -> Result<String> {
+    let script = format!("wget() {{ {response}; }}; sleep() {{ echo \"$1\"; }}; {hook}");
+    Ok(run_command(Command::new("sh").args(["-c", &script]))?.trim().to_owned())
 }
 
 #[test]

@@ -1,4 +1,4 @@
-//! A full backup store, and a full scratch disk.
+//! A full or silent backup store, and a full scratch disk.
 
 use super::{NO_DRILLS, back_up};
 use crate::oracle::request;
@@ -47,6 +47,18 @@ fn an_agent_that_starts_on_a_full_store_warns() -> Result<()> {
     wait_for_text(WAIT_TIMEOUT, "which tests the backup store", || cluster.agent_log(1))?;
     cluster.kill_agent(1);
     cluster.finish(&LogGate::new().allow("WriterLeaseFailed", "the store is full"))
+}
+
+#[test]
+fn an_agent_whose_store_never_replies_warns() -> Result<()> {
+    let mut cluster = Setup::new("agent_silent_store", 1).store(Store::Bucket).plain()?;
+    cluster.base.s3_proxy()?.set_handler(|_| ProxyAction::Delay(WAIT_TIMEOUT));
+
+    cluster.start_agent(1, &[NO_DRILLS])?;
+
+    wait_for_text(WAIT_TIMEOUT, "the backup store has not replied yet", || cluster.agent_log(1))?;
+    cluster.kill_agent(1);
+    cluster.finish(&LogGate::new().allow("BackupPending", "the store is silent"))
 }
 
 #[test]
