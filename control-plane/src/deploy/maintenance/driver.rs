@@ -6,7 +6,7 @@ use super::observe::Clients;
 use super::plan::etcd;
 use super::step::{Action, Step};
 use super::tally::Tally;
-use super::world::Problem;
+use super::world::{Problem, World};
 use crate::code::Code;
 use crate::deploy::operation::Lock;
 use crate::support::progress::{self, Mode, Progress};
@@ -34,6 +34,14 @@ pub(super) struct Driver<'a> {
     healthy_since: Option<Instant>,
     /// The controller that accepted a pause, until the backup replica has been waited for.
     paused_through: Option<IpAddr>,
+    /// The last step's observation, if that step only saved the record. Reusing it halves the requests to Auto Scaling
+    /// while a batch of workers is terminated, which would otherwise be throttled.
+    reusable: Option<Observation>,
+}
+
+struct Observation {
+    world: World,
+    started_at: Timestamp,
 }
 
 enum Outcome {
@@ -54,6 +62,7 @@ impl<'a> Driver<'a> {
             tally: Tally::default(),
             healthy_since: None,
             paused_through: None,
+            reusable: None,
         }
     }
 
@@ -106,12 +115,12 @@ impl<'a> Driver<'a> {
     async fn step(&mut self, task: Task<'_>) -> Result<Outcome> {
         // Any outcome but `Soaking` restarts the soak period.
         let healthy_since = self.healthy_since.take();
-        let observed_at = Timestamp::now();
-        let mut world = self.clients.observe().await?;
-        if matches!(task, Task::Roll { .. }) {
-            let targets = Box::pin(self.clients.service_targets(&world)).await;
-            world.service_targets = targets.map_err(|error| format!("{error:#}"));
-        }
+
+        let is_fresh = self.reusable.is_none();
+        let Observation { world, started_at } = match self.reusable.take() {
+            Some(observation) => observation,
+            None => self.observe(task).await?,
+        };
         self.tally.update(task, &world, &self.lock.record());
 
         // If this run paused etcd, wait once for the backup replica to copy the final snapshot, before the next steps
@@ -131,10 +140,14 @@ impl<'a> Driver<'a> {
                 self.lock.update(|stored| *stored = record).await?;
                 return Err(problem.into());
             }
-            Ok(Step::Apply(action)) => return Box::pin(self.apply(action, observed_at)).await,
+            Ok(Step::Apply(action)) => return Box::pin(self.apply(action, started_at)).await,
             Ok(Step::Soak(_)) if healthy_since.is_none_or(|since| since.elapsed() < self.soak) => {
                 self.healthy_since = healthy_since.or_else(|| Some(Instant::now()));
                 return Ok(Outcome::Soaking);
+            }
+            Ok(Step::Save(record)) if is_fresh => {
+                self.reusable = Some(Observation { world, started_at });
+                (record, Outcome::Advanced)
             }
             Ok(Step::Save(record) | Step::Soak(record)) => (record, Outcome::Advanced),
             Ok(Step::Finish(record)) => (record, Outcome::Finished),
@@ -142,6 +155,16 @@ impl<'a> Driver<'a> {
 
         self.lock.update(|stored| *stored = record).await?;
         Ok(outcome)
+    }
+
+    async fn observe(&self, task: Task<'_>) -> Result<Observation> {
+        let started_at = Timestamp::now();
+        let mut world = self.clients.observe().await?;
+        if matches!(task, Task::Roll { .. }) {
+            let targets = Box::pin(self.clients.service_targets(&world)).await;
+            world.service_targets = targets.map_err(|error| format!("{error:#}"));
+        }
+        Ok(Observation { world, started_at })
     }
 
     async fn apply(&mut self, action: Action, observed: Timestamp) -> Result<Outcome> {
