@@ -71,13 +71,19 @@ pub(super) fn a_hung_enforcer_blocks_pods_but_not_their_node(account: &Account) 
 
     // Root's packets always bypass the enforcer, but etcd does not run as root.
     let request = format!("setpriv --reuid=65534 curl -sSm 30 http://{}:8080/", REMOTE.pod_ip(account)?);
-    on_worker(account, "busybox killall -STOP netpol")?;
+    signal_enforcer(account, "STOP")?;
     let from_node = on_worker(account, &request);
     let to_pod = probe(account, REMOTE, WEB, "dropped");
 
-    on_worker(account, "busybox killall -CONT netpol")?;
+    signal_enforcer(account, "CONT")?;
     account.kubectl(&["delete", "networkpolicy", "--namespace=kube-system", "host"])?;
     from_node.and(to_pod)
+}
+
+/// The signal comes from a service, because the enforcer's `AppArmor` profile accepts it only from unconfined processes.
+fn signal_enforcer(account: &Account, signal: &str) -> Result<()> {
+    let kill = format!("kill -{signal} $(busybox pidof netpol)");
+    on_worker(account, &format!("systemd-run --wait --quiet sh -c \"{kill}\"")).map(drop)
 }
 
 pub(super) fn verify_confirms_enforcement(account: &Account) -> Result<()> {
