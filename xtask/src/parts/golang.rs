@@ -12,8 +12,27 @@ use anyhow::{Result, bail};
 use camino::{Utf8Path, Utf8PathBuf};
 use std::process::Command;
 
-/// All builds use the same flags, so that they share Go's build cache.
-const FLAGS: [&str; 2] = ["-trimpath", "-ldflags"];
+/// Builds with the same flags share Go's build cache. The linker would discard the compiler's debug information.
+const OPTIMIZED: &[&str] = &["-trimpath", "-gcflags=all=-dwarf=false"];
+/// Optimizes only the standard library, which has the garbage collector and TLS.
+const UNOPTIMIZED: &[&str] = &["-trimpath", "-gcflags=all=-dwarf=false -N -l", "-gcflags=std=-dwarf=false"];
+/// These add-ons are mostly idle in tests and are in no benchmark, but each compiles its own version of client-go.
+const UNOPTIMIZED_MODULES: [&str; 14] = [
+    "aws-iam-authenticator",
+    "aws-load-balancer-controller",
+    "csi-attacher",
+    "csi-provisioner",
+    "csi-resizer",
+    "ebs-csi",
+    "kube-network-policies",
+    "kube-state-metrics",
+    "metrics-server",
+    "node-feature-discovery",
+    "node-termination-handler",
+    "pod-identity-webhook",
+    "sealed-secrets",
+    "vpc-cni",
+];
 /// Strips the symbol table and debug information.
 const LINKER_FLAGS: &str = "-s -w";
 /// Makes the compiler collect garbage less often, which saves CPU time and does not change its output.
@@ -80,13 +99,19 @@ pub(super) fn build_with_env(
             let is_test = Utf8Path::new(binary).extension() == Some("test");
             let mut build = Command::new("go");
             build.env("GOGC", GC_PERCENT).envs(env.iter().copied());
-            build.args(if is_test { &["test", "-c", "-vet=off"][..] } else { &["build"] }).args(FLAGS);
-            run(build.args([ldflags, "-o", temporary.as_str()]).args(package.split(' ')).current_dir(source))?;
+            build.args(if is_test { &["test", "-c", "-vet=off"][..] } else { &["build"] }).args(build_flags(source));
+            build.args(["-ldflags", ldflags, "-o", temporary.as_str()]);
+            run(build.args(package.split(' ')).current_dir(source))?;
             fs_err::rename(temporary, dir.join(binary))?;
         }
         Ok(())
     })?;
     Ok(dir)
+}
+
+fn build_flags(source: &Utf8Path) -> &'static [&'static str] {
+    let module = source.file_name().unwrap_or_default();
+    if UNOPTIMIZED_MODULES.contains(&module) { UNOPTIMIZED } else { OPTIMIZED }
 }
 
 /// Returns the Go version that builds the module in `source`. Fails if Go is missing or too old.
@@ -115,7 +140,7 @@ fn is_new_enough(version: &str) -> bool {
 fn build_inputs(go: &str, ldflags: &str, source: &Utf8Path) -> Result<String> {
     let sums = fs_err::read_to_string(source.join("go.sum"))?;
     let modules = fs_err::read_to_string(source.join("go.mod"))?;
-    Ok(format!("{go} {} {ldflags}\n{modules}\n{sums}", FLAGS.join(" ")))
+    Ok(format!("{go} {} {ldflags}\n{modules}\n{sums}", build_flags(source).join(" ")))
 }
 
 /// Calls `make` unless the directory's stamp file already records the same inputs. The stamp is removed first and
