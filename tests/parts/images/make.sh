@@ -94,7 +94,7 @@ install -d layer/{etc,root,home,var}
 cp "$parts"/machine/stock/etc/{passwd,group} layer/etc/
 image busybox '"Cmd": ["sh"]' "$(layer)"
 
-add "$parts/conformance/agnhost" /agnhost
+add "$parts/conformance-images/agnhost" /agnhost
 ln -s agnhost layer/agnhost-2
 mkdir layer/uploads
 # The test cloud serves the token issuer under this CA, which stands for a public one.
@@ -111,16 +111,16 @@ for name in kitten nautilus; do
     cp "$kubernetes/test/images/$name"/html/* layer/
     image $name '"Entrypoint": ["/agnhost"], "Cmd": ["test-webserver"]' "$debian" "$agnhost" "$(layer)"
 done
-go -C "$modules/conformance" build -trimpath -o "$PWD/layer/usr/local/bin/nnp" k8s.io/kubernetes/test/images/nonewprivs
+add "$parts/conformance-images/nnp" /usr/local/bin/nnp
 chmod +s layer/usr/local/bin/nnp
 image nonewprivs '"Cmd": ["nnp"]' "$debian" "$(layer)"
 image glibc-dns-testing '"Cmd": ["bash"]' "$debian"
 image nginx '"Cmd": ["nginx", "-g", "daemon off;"]' "$debian"
-binary_image sample-apiserver conformance/sample-apiserver /sample-apiserver
+binary_image sample-apiserver conformance-images/sample-apiserver /sample-apiserver
 binary_image etcd etcd-3.6/etcd /usr/local/bin/etcd
 
 # The add-ons' images.
-binary_image kube-proxy conformance/kube-proxy /usr/local/bin/kube-proxy
+binary_image kube-proxy kube-proxy/kube-proxy /usr/local/bin/kube-proxy
 binary_image kube-network-policies kube-network-policies/netpol /usr/bin/netpol
 binary_image traefik traefik/traefik /usr/local/bin/traefik
 binary_image prometheus prometheus/prometheus /usr/bin/prometheus 65534

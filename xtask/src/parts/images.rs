@@ -2,7 +2,7 @@
 
 use super::golang::{self, build_if_stale};
 use super::lock::Lock;
-use super::{Installed, Part, debian};
+use super::{Installed, Part, debian, kubernetes};
 use crate::out;
 use crate::program::run;
 use crate::workspace::Workspace;
@@ -13,7 +13,7 @@ use std::process::Command;
 const PARTS: [Part; 10] = [
     Part::Openssl,
     Part::Machine,
-    Part::Conformance,
+    Part::KubeProxy,
     Part::Etcd36,
     Part::AwsIamAuthenticator,
     Part::Coredns,
@@ -87,7 +87,9 @@ pub(super) fn install(workspace: &Workspace) -> Result<Installed> {
     let script = workspace.root.join("tests/parts/images/make.sh");
     let mut inputs = vec![fs_err::read_to_string(&script)?];
     inputs.extend(super::ensure(workspace, &PARTS)?.iter().map(|part| format!("{} {}", part.name, part.version)));
+    inputs.push(kubernetes::build_conformance_images(workspace)?);
     inputs.push(golang::build_all(workspace, &ADDONS)?);
+
     let dir = workspace.parts().join("images");
     let _lock = Lock::acquire(&dir)?;
     build_if_stale(&dir, &inputs.join("\n"), || {

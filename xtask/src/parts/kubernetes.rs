@@ -16,13 +16,13 @@ const BINARIES: [(&str, &str); 5] = [
     ("kubectl", "k8s.io/kubernetes/cmd/kubectl"),
 ];
 
-/// The conformance suite and its kubectl, then the binaries of the same release that the test cloud's images need.
-const CONFORMANCE: [(&str, &str); 5] = [
-    ("e2e.test", "k8s.io/kubernetes/test/e2e"),
-    ("kubectl", "k8s.io/kubernetes/cmd/kubectl"),
+const CONFORMANCE: [(&str, &str); 2] =
+    [("e2e.test", "k8s.io/kubernetes/test/e2e"), ("kubectl", "k8s.io/kubernetes/cmd/kubectl")];
+/// The binaries in the conformance suite's images, which our own tests also run.
+const CONFORMANCE_IMAGES: [(&str, &str); 3] = [
     ("agnhost", "k8s.io/kubernetes/test/images/agnhost"),
+    ("nnp", "k8s.io/kubernetes/test/images/nonewprivs"),
     ("sample-apiserver", "k8s.io/sample-apiserver"),
-    ("kube-proxy", "k8s.io/kubernetes/cmd/kube-proxy"),
 ];
 const CONFORMANCE_USAGE: &str = "cargo xtask conformance";
 
@@ -72,6 +72,16 @@ pub(super) fn install_conformance(workspace: &Workspace) -> Result<Installed> {
     build(workspace, "conformance", &CONFORMANCE, CONFORMANCE_USAGE)
 }
 
+/// Builds the binaries of the conformance suite's images without the suite, and returns their version.
+pub(super) fn build_conformance_images(workspace: &Workspace) -> Result<String> {
+    let source = workspace.root.join("tests/parts/conformance");
+    let version = pinned_version(workspace, "conformance")?;
+
+    let directory = workspace.parts().join("conformance-images");
+    golang::build_from(&source, directory, &CONFORMANCE_IMAGES, &version_ldflags(&version))?;
+    Ok(version)
+}
+
 /// Builds the conformance suite and kubectl for a cluster's version. The pinned suite serves its whole minor version.
 pub(crate) fn install_conformance_for(workspace: &Workspace, version: &str) -> Result<Installed> {
     let pinned = pinned_version(workspace, "conformance")?;
@@ -79,7 +89,7 @@ pub(crate) fn install_conformance_for(workspace: &Workspace, version: &str) -> R
         return install_conformance(workspace);
     }
     let name = format!("conformance-{version}");
-    let path = build_release(workspace.parts().join(&name), version, &CONFORMANCE[..2])?;
+    let path = build_release(workspace.parts().join(&name), version, &CONFORMANCE)?;
     Ok(Installed { name, version: version.into(), path: path.into(), usage: CONFORMANCE_USAGE })
 }
 
