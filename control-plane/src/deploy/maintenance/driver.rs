@@ -34,8 +34,7 @@ pub(super) struct Driver<'a> {
     healthy_since: Option<Instant>,
     /// The controller that accepted a pause, until the backup replica has been waited for.
     paused_through: Option<IpAddr>,
-    /// The last step's observation, if that step only saved the record. Reusing it halves the requests to Auto Scaling
-    /// while a batch of workers is terminated, which would otherwise be throttled.
+    /// The last step's observation, if that step keeps it.
     reusable: Option<Observation>,
 }
 
@@ -116,7 +115,7 @@ impl<'a> Driver<'a> {
         // Any outcome but `Soaking` restarts the soak period.
         let healthy_since = self.healthy_since.take();
 
-        let is_fresh = self.reusable.is_none();
+        let is_reused = self.reusable.is_some();
         let Observation { world, started_at } = match self.reusable.take() {
             Some(observation) => observation,
             None => self.observe(task).await?,
@@ -133,7 +132,10 @@ impl<'a> Driver<'a> {
             return Ok(Outcome::Advanced);
         }
 
-        let (record, outcome) = match task.plan(&world, &self.lock.record(), &self.applied) {
+        let plan = task.plan(&world, &self.lock.record(), &self.applied);
+        let keeps_observation = plan.as_ref().is_ok_and(|step| step.keeps_observation(&world, is_reused));
+
+        let (record, outcome) = match plan {
             Err(problem) => return Ok(Outcome::Blocked(problem)),
             Ok(Step::Refuse(problem)) => return Err(problem.into()),
             Ok(Step::Abort(record, problem)) => {
@@ -145,15 +147,12 @@ impl<'a> Driver<'a> {
                 self.healthy_since = healthy_since.or_else(|| Some(Instant::now()));
                 return Ok(Outcome::Soaking);
             }
-            Ok(Step::Save(record)) if is_fresh => {
-                self.reusable = Some(Observation { world, started_at });
-                (record, Outcome::Advanced)
-            }
             Ok(Step::Save(record) | Step::Soak(record)) => (record, Outcome::Advanced),
             Ok(Step::Finish(record)) => (record, Outcome::Finished),
         };
 
         self.lock.update(|stored| *stored = record).await?;
+        self.reusable = keeps_observation.then_some(Observation { world, started_at });
         Ok(outcome)
     }
 

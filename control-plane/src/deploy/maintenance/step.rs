@@ -1,6 +1,6 @@
 //! The planners' output.
 
-use super::world::{Node, Problem};
+use super::world::{Node, Problem, World};
 use crate::deploy::operation::Record;
 use control_plane_aws::Size;
 use std::fmt;
@@ -22,6 +22,17 @@ pub(super) enum Step {
     Refuse(Problem),
     /// Store the record, then stop.
     Abort(Record, Problem),
+}
+
+impl Step {
+    /// Whether the next step may be planned from this step's observation, which is reused at most once. That halves the
+    /// requests to Auto Scaling while a batch of workers is terminated, which would otherwise be throttled.
+    pub(super) fn keeps_observation(&self, world: &World, is_reused: bool) -> bool {
+        // A worker that is not Ready is terminated without a drain, but it could become Ready while the record is saved.
+        let all_are_ready = world.workers().all(|worker| worker.ready_node().is_some());
+
+        matches!(self, Self::Save(_)) && all_are_ready && !is_reused
+    }
 }
 
 /// A change to AWS, Kubernetes or e2d. Each is safe to repeat.

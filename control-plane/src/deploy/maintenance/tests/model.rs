@@ -135,10 +135,22 @@ impl Model {
         mut interfere: impl FnMut(&mut Self, usize),
     ) -> Result<(), Option<Problem>> {
         let (mut applied, mut waiting) = (Vec::new(), None);
+        let mut reusable: Option<World> = None;
         for step in 0..steps {
+            let time_before = self.now;
             interfere(self, step);
+            let was_disturbed = self.now != time_before;
+
+            // As in the driver, a reused observation is one tick old. No plan can allow for a fault between an
+            // observation and its action, so a fault always comes before the observation.
+            let reused = reusable.take().filter(|_| !was_disturbed);
+            let plan = task.plan(reused.as_ref().unwrap_or(&self.world), &self.record, &applied);
+            if plan.as_ref().is_ok_and(|step| step.keeps_observation(&self.world, reused.is_some())) {
+                reusable = Some(self.world.clone());
+            }
+
             waiting = None;
-            match task.plan(&self.world, &self.record, &applied) {
+            match plan {
                 Ok(Step::Finish(record)) => {
                     self.record = record;
                     return Ok(());
