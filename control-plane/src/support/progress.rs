@@ -15,6 +15,8 @@ use std::time::{Duration, Instant};
 
 /// Interval at which an unchanged wait is reported again as a plain line.
 const REPEAT_INTERVAL: Duration = Duration::from_secs(10);
+/// The length in bytes at which a plain line stops listing items.
+const MAX_PLAIN_LENGTH: usize = 120;
 
 static MODE: OnceLock<Mode> = OnceLock::new();
 /// The live lines of the latest report. A nested wait replaces those of the outer one.
@@ -95,9 +97,13 @@ impl Progress {
 
     /// Like [`Self::report`], for a wait on several machines or resources. Each item gets its own live line.
     pub(crate) fn report_each(&mut self, code: Code, message: &str, items: &[String]) {
-        if mode() == Mode::Live {
-            self.show(message, items);
-        } else if let Some(line) = self.next_line(code, &join(message, items), self.elapsed()) {
+        let text = match mode() {
+            Mode::Live => return self.show(message, items),
+            Mode::Plain => join_briefly(message, items),
+            Mode::Verbose => join(message, items),
+        };
+
+        if let Some(line) = self.next_line(code, &text, self.elapsed()) {
             output::note(&line);
         }
     }
@@ -137,9 +143,37 @@ pub(crate) fn join(message: &str, items: &[String]) -> String {
     if items.is_empty() { message.into() } else { format!("{message}: {}", items.join("; ")) }
 }
 
+/// Like [`join`], but only counts the items that do not fit. The first item is always listed.
+fn join_briefly(message: &str, items: &[String]) -> String {
+    let fitting = (1..=items.len()).take_while(|count| join(message, &items[..*count]).len() <= MAX_PLAIN_LENGTH);
+    let listed = fitting.count().max(1);
+
+    if listed >= items.len() {
+        return join(message, items);
+    }
+    format!("{}; and {} more", join(message, &items[..listed]), items.len() - listed)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_plain_line_counts_the_items_that_do_not_fit() {
+        let item = "a".repeat(50);
+        let items = vec![item.clone(); 200];
+
+        assert_eq!(join_briefly("waiting", &[]), "waiting");
+        assert_eq!(join_briefly("waiting", &items[..2]), format!("waiting: {item}; {item}"));
+        assert_eq!(join_briefly("waiting", &items), format!("waiting: {item}; {item}; and 198 more"));
+    }
+
+    #[test]
+    fn a_plain_line_keeps_a_long_first_item_whole() {
+        let cause = "a".repeat(2 * MAX_PLAIN_LENGTH);
+
+        assert_eq!(join_briefly("waiting", &[cause.clone(), "b".into()]), format!("waiting: {cause}; and 1 more"));
+    }
 
     #[test]
     fn a_wait_is_reported_when_it_changes_and_every_ten_seconds() {

@@ -1,7 +1,7 @@
 //! Drains Nodes like `kubectl drain --ignore-daemonsets --delete-emptydir-data --force`.
 
 use super::nodes;
-use super::step::{Removal, summarize};
+use super::step::{Removal, first_and_count, summarize};
 use crate::code::Code;
 use crate::support::concurrent;
 use crate::support::progress::Progress;
@@ -17,6 +17,14 @@ use std::time::Duration;
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// How long deleted Pods may take to stop. A finalizer can keep one forever.
 const DELETE_TIMEOUT: Duration = Duration::from_mins(5);
+
+/// A Pod that has not left its Node yet.
+#[derive(Clone)]
+struct RemainingPod {
+    name: String,
+    /// Why the API server refused to remove it. Without a refusal, it is terminating.
+    refusal: Option<String>,
+}
 
 /// Cordons the Nodes, then evicts or deletes their Pods and waits until they are gone. Static, finished and `DaemonSet`
 /// Pods are ignored.
@@ -36,7 +44,7 @@ pub(super) async fn drain(client: &Client, nodes: &[String], removal: Removal, t
     while !pods.is_empty() {
         // Ask again in every round, because a disruption budget may have refused the last eviction.
         let removals = by_owner(&pods).map(|replicas| remove_in_turn(client, replicas, removal));
-        let remaining = concurrent::try_all(removals).await?.concat();
+        let remaining = describe(concurrent::try_all(removals).await?.concat());
 
         let message = format!("waiting for Pod {}", summarize(&remaining));
         let may_leave_pods = removal == Removal::Delete && progress.elapsed() >= timeout.min(DELETE_TIMEOUT);
@@ -53,10 +61,11 @@ pub(super) async fn drain(client: &Client, nodes: &[String], removal: Removal, t
         }
 
         // A log needs no line while Pods keep leaving.
+        let line = format!("waiting for Pod {}", first_and_count(&remaining));
         if has_advanced {
-            progress.show(&message, &[]);
+            progress.show(&line, &[]);
         } else {
-            progress.report(Code::DrainPending, &message);
+            progress.report(Code::DrainPending, &line);
         }
 
         tokio::time::sleep(POLL_INTERVAL).await;
@@ -99,18 +108,24 @@ fn by_owner(pods: &[Pod]) -> impl Iterator<Item = Vec<&Pod>> {
     groups.into_values()
 }
 
-/// Returns each Pod's name, with the reason why it is still there.
-async fn remove_in_turn(client: &Client, pods: Vec<&Pod>, removal: Removal) -> Result<Vec<String>> {
+/// Lists the refused Pods first, because a message names only a few, and those may need the operator.
+fn describe(mut pods: Vec<RemainingPod>) -> Vec<String> {
+    pods.sort_by_key(|pod| pod.refusal.is_none());
+    pods.iter().map(|pod| format!("{} ({})", pod.name, pod.refusal.as_deref().unwrap_or("terminating"))).collect()
+}
+
+async fn remove_in_turn(client: &Client, pods: Vec<&Pod>, removal: Removal) -> Result<Vec<RemainingPod>> {
     let mut remaining = Vec::new();
     for pod in pods {
-        let state = remove(client, pod, removal).await?;
-        remaining.push(format!("{}/{} ({state})", pod.namespace().unwrap_or_default(), pod.name_any()));
+        let name = format!("{}/{}", pod.namespace().unwrap_or_default(), pod.name_any());
+        let refusal = remove(client, pod, removal).await?;
+        remaining.push(RemainingPod { name, refusal });
     }
     Ok(remaining)
 }
 
-/// Requests the removal of a Pod, and returns why it is still there.
-async fn remove(client: &Client, pod: &Pod, removal: Removal) -> Result<String> {
+/// Requests the removal of a Pod, and returns the API server's reason if it refuses.
+async fn remove(client: &Client, pod: &Pod, removal: Removal) -> Result<Option<String>> {
     let api = Api::<Pod>::namespaced(client.clone(), &pod.namespace().unwrap_or_default());
     let name = pod.name_any();
     // A StatefulSet may have recreated the Pod elsewhere under the same name.
@@ -126,8 +141,8 @@ async fn remove(client: &Client, pod: &Pod, removal: Removal) -> Result<String> 
         }
     };
     match response {
-        Ok(()) => Ok("terminating".into()),
-        Err(kube::Error::Api(status)) => Ok(status.message),
+        Ok(()) => Ok(None),
+        Err(kube::Error::Api(status)) => Ok(Some(status.message)),
         Err(error) => Err(error.into()),
     }
 }
@@ -140,6 +155,14 @@ mod tests {
         let owner = json!({"apiVersion": "apps/v1", "kind": "ReplicaSet", "name": owner, "uid": owner});
         let metadata = json!({"namespace": namespace, "name": name, "ownerReferences": [owner]});
         serde_json::from_value(json!({"metadata": metadata})).unwrap()
+    }
+
+    #[test]
+    fn a_terminating_pod_does_not_hide_one_that_a_budget_holds() {
+        let terminating = RemainingPod { name: "a/web".into(), refusal: None };
+        let held = RemainingPod { name: "b/db".into(), refusal: Some("disruption budget".into()) };
+
+        assert_eq!(describe(vec![terminating, held]), ["b/db (disruption budget)", "a/web (terminating)"]);
     }
 
     #[test]

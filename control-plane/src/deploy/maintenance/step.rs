@@ -115,7 +115,16 @@ impl Action {
 
 /// Joins the first few items and counts the rest.
 pub(crate) fn summarize(items: &[String]) -> String {
-    match items.split_at_checked(3) {
+    abridge(items, 3)
+}
+
+/// Like [`summarize`], for items that are too long to share a line.
+pub(super) fn first_and_count(items: &[String]) -> String {
+    abridge(items, 1)
+}
+
+fn abridge(items: &[String], shown: usize) -> String {
+    match items.split_at_checked(shown) {
         Some((first, rest)) if !rest.is_empty() => format!("{} and {} more", first.join(", "), rest.len()),
         _ => items.join(", "),
     }

@@ -2,7 +2,7 @@
 
 use crate::code::Code;
 use crate::deploy::maintenance::health;
-use crate::deploy::maintenance::step::{Action, Plan, Step, summarize};
+use crate::deploy::maintenance::step::{Action, Plan, Step, first_and_count};
 use crate::deploy::maintenance::world::{Controller, Problem};
 use control_plane_aws::Group;
 
@@ -44,6 +44,27 @@ pub(super) fn require_empty(group: &Group) -> Result<(), Problem> {
     if left.is_empty() {
         return Ok(());
     }
-    let message = format!("waiting for {} to terminate {}", group.name, summarize(&left));
+    let message = format!("waiting for {} to terminate {}", group.name, first_and_count(&left));
     Err(Problem::new(Code::GroupNotEmpty, message, health::activities(&group.name)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use control_plane_aws::GroupInstance;
+
+    #[test]
+    fn the_wait_for_a_large_group_names_one_instance() {
+        let instances = (0..200).map(|index| GroupInstance {
+            id: format!("i-{index}"),
+            lifecycle: "Terminating".into(),
+            template_version: None,
+            protected: false,
+        });
+        let group = Group { name: "web".into(), instances: instances.collect(), ..Group::default() };
+
+        let problem = require_empty(&group).unwrap_err();
+
+        assert_eq!(problem.message, "waiting for web to terminate i-0 (Terminating) and 199 more");
+    }
 }
