@@ -33,7 +33,8 @@ impl StatusArgs {
             let state = target.operations().read().await?;
 
             let is_api_ready = world.controllers.iter().any(|controller| controller.api.is_ok());
-            let released_disks = if is_api_ready { disks::try_list(&target).await } else { None };
+            let released_disks =
+                if is_api_ready { disks::try_list(&target, disks::Caller::Status).await } else { None };
 
             let summary = Summary {
                 cluster: target.name,

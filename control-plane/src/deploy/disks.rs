@@ -13,14 +13,19 @@ use crate::code::Code;
 use crate::deploy::deployed::{Deployed, Target};
 use crate::deploy::operation::Lock;
 use crate::support::kube_client;
-use anyhow::Result;
+use anyhow::{Result, bail};
 use apply::Pruner;
 use e2d_terminal::output;
 use observe::observe;
 use std::time::Duration;
 
-/// How long the list may delay a command that has another purpose.
-const LIST_TIMEOUT: Duration = Duration::from_secs(10);
+/// A command that lists the released disks, but has another purpose.
+#[derive(Clone, Copy)]
+pub(crate) enum Caller {
+    Status,
+    /// It deletes the API server, so `disks list` cannot make up for a timeout.
+    Down,
+}
 
 /// Lists the released disks. Needs the Kubernetes API only if the cluster has disks.
 pub(crate) async fn list(target: &Target) -> Result<Vec<ReleasedDisk>> {
@@ -34,14 +39,18 @@ pub(crate) async fn list(target: &Target) -> Result<Vec<ReleasedDisk>> {
 }
 
 /// Like [`list`], but prints a note and returns `None` if it fails or takes long.
-pub(crate) async fn try_list(target: &Target) -> Option<Vec<ReleasedDisk>> {
-    let cause = match tokio::time::timeout(LIST_TIMEOUT, Box::pin(list(target))).await {
-        Ok(Ok(released)) => return Some(released),
-        Ok(Err(error)) => format!("{error:#}"),
-        Err(_) => "timed out; run `control-plane disks list`".into(),
+pub(crate) async fn try_list(target: &Target, caller: Caller) -> Option<Vec<ReleasedDisk>> {
+    let released = with_timeout(caller, Box::pin(list(target))).await;
+    released.inspect_err(|error| output::note(&format!("cannot list the released disks: {error:#}"))).ok()
+}
+
+async fn with_timeout<T>(caller: Caller, listing: impl Future<Output = Result<T>>) -> Result<T> {
+    let (timeout, hint) = match caller {
+        Caller::Status => (Duration::from_secs(10), "run `control-plane disks list`"),
+        Caller::Down => (Duration::from_mins(1), "all disks are kept, and will be listed without their release times"),
     };
-    output::note(&format!("cannot list the released disks: {cause}"));
-    None
+
+    tokio::time::timeout(timeout, listing).await.unwrap_or_else(|_| bail!("timed out; {hint}"))
 }
 
 /// Decides which released disks to delete, and deletes them if `is_confirmed`. `only` limits them, unless it is empty.
@@ -81,4 +90,30 @@ async fn connect(target: &Target) -> Result<kube::Client> {
 fn request_failed(action: &str, error: &kube::Error) -> anyhow::Error {
     let error = Code::DiskRequestFailed.error(format!("cannot {action}: {}", kube_client::describe(error)));
     error.hint(Code::DiskRequestFailed.step()).into()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    async fn slow_listing() -> Result<()> {
+        tokio::time::sleep(Duration::from_secs(20)).await;
+        Ok(())
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn only_down_waits_for_a_busy_api_server() {
+        let down = with_timeout(Caller::Down, slow_listing()).await;
+        let status = with_timeout(Caller::Status, slow_listing()).await;
+
+        assert!(down.is_ok());
+        assert_eq!(status.unwrap_err().to_string(), "timed out; run `control-plane disks list`");
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn down_suggests_no_command_that_needs_the_deleted_cluster() {
+        let error = with_timeout::<()>(Caller::Down, std::future::pending()).await.unwrap_err();
+
+        assert_eq!(error.to_string(), "timed out; all disks are kept, and will be listed without their release times");
+    }
 }

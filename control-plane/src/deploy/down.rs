@@ -63,7 +63,7 @@ async fn show_released_disks(target: &Target, actions: &[Action]) -> Vec<Release
         return Vec::new();
     }
 
-    let released = disks::try_list(target).await.unwrap_or_default();
+    let released = disks::try_list(target, disks::Caller::Down).await.unwrap_or_default();
     if !released.is_empty() {
         progress::line("* keep all disks, including these; `control-plane disks prune` needs a running cluster");
         for line in disks::report::disks(&released).lines() {
