@@ -16,8 +16,11 @@ BindReadOnlyPaths=/sys/class /sys/devices /sys/fs /etc/cloud/hypervisor:/sys/hyp
 ";
 /// With a writable `/sys`, networkd waits for udev, which must not run in a container. The `Protect` settings would mount it again.
 const WITHOUT_UDEV: &str = "[Service]\nProtectProc=default\nProtectControlGroups=no\nReadOnlyPaths=/sys\n";
+/// By default, containerd samples every container each second, which is costly when all machines share two cores.
+const FEWER_SAMPLES: &str = "version = 2\n[plugins.'io.containerd.cri.v1.runtime']\nstats_collect_period = '10s'\n";
 /// Fixed files, by path.
-const FILES: [(&str, &str); 7] = [
+const FILES: [(&str, &str); 8] = [
+    ("etc/containerd/conf.d/cloud.toml", FEWER_SAMPLES),
     ("etc/cloud/hypervisor/uuid", "ec2e1916-9099-7caf-fd21-012345abcdef\n"),
     ("etc/systemd/system/cloud-init-main.service.d/cloud.conf", FAKE_HYPERVISOR),
     ("etc/systemd/system/systemd-networkd.service.d/cloud.conf", WITHOUT_UDEV),
