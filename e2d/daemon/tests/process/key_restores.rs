@@ -2,7 +2,7 @@
 
 use crate::fixture::{Cluster, WAIT_TIMEOUT, base_log_gate};
 use crate::key_history::{backed_up, client, columns, keys};
-use crate::listeners::admin_channel;
+use crate::listeners::{admin_channel, get};
 use anyhow::{Context as _, Result, ensure};
 use e2d::admin::Target;
 use e2d::proto::key_write::Operation;
@@ -33,6 +33,23 @@ fn ensure_state(cluster: &Cluster, expected: &str) -> Result<()> {
 
 fn command(output: &Value, field: &str) -> Result<String> {
     Ok(output[field].as_str().with_context(|| format!("no {field} in {output}"))?.into())
+}
+
+/// Returns how many reads etcd has been asked for, apart from those in transactions.
+fn read_requests(cluster: &Cluster) -> Result<u64> {
+    let (_, metrics) = get(cluster.address(0), "/metrics/etcd")?;
+    let counter = metrics.lines().find(|line| line.starts_with(r#"grpc_server_started_total{grpc_method="Range","#));
+    let (_, count) = counter.and_then(|line| line.rsplit_once(' ')).context("etcd has no counter of reads")?;
+    Ok(count.parse()?)
+}
+
+async fn put_numbered_keys(cluster: &Cluster, numbers: impl Iterator<Item = u32>, value: &str) -> Result<()> {
+    let mut client = client(cluster).await?;
+    let puts: Vec<_> = numbers.map(|number| TxnOp::put(format!("/{number:04}"), value, None)).collect();
+    for batch in puts.chunks(128) {
+        client.txn(Txn::new().and_then(batch)).await?;
+    }
+    Ok(())
 }
 
 /// S8: only an explicit request writes, and it never overwrites a change made after its preview.
@@ -66,6 +83,32 @@ async fn a_restore_applies_its_preview_and_can_be_undone() -> Result<()> {
     ensure_state(&cluster, "")?;
     cluster.run_ok(0, &restore)?;
     ensure_state(&cluster, "/a old /registry/a old")?;
+    cluster.finish(&base_log_gate())
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_repeated_restore_finds_its_conflicts_without_a_request_for_each_key() -> Result<()> {
+    let cluster = start("keys-repeated")?;
+    put_numbered_keys(&cluster, 0..2000, "old").await?;
+    let revision = backed_up(&cluster).await?;
+
+    // The keys to restore are adjacent at first, then alternate with others, and are finally far apart.
+    let damaged = (0..500).chain((500..1500).step_by(2)).chain((1500..2000).step_by(100));
+    put_numbered_keys(&cluster, damaged, "new").await?;
+    change(&cluster, "put /0100-added new;put /1850-added new;put /last new")?;
+    let preview = keys(&cluster, &format!("restore / --prefix --revision {revision} --overwrite --prune"))?;
+    let next = command(&preview, "next")?;
+    cluster.sh(0, &next)?;
+
+    change(&cluster, "put /0000 theirs;del /0700;put /1850-added theirs;put /1900 theirs")?;
+    let reads_before = read_requests(&cluster)?;
+    let repeated: Value = serde_json::from_str(&cluster.sh(0, &format!("! {next} --output json"))?)?;
+    let reads = read_requests(&cluster)? - reads_before;
+
+    let rows = repeated["keys"].as_array().context("no keys")?;
+    let conflicts: Vec<_> = rows.iter().filter(|row| row["action"] == "conflict").map(|row| &row["key"]).collect();
+    ensure!(conflicts == ["/0000", "/0700", "/1850-added", "/1900"], "{conflicts:?}");
+    ensure!(reads < 200, "{reads} reads for {} keys", rows.len());
     cluster.finish(&base_log_gate())
 }
 

@@ -43,8 +43,10 @@ impl Live {
         Ok(Self { client: admin::connect_keys(socket).await.map_err(rpc::failure)?, access, leases: HashMap::new() })
     }
 
-    pub(super) async fn get(&self, key: &[u8]) -> Result<Option<StoredKey>, Failure> {
-        Ok(self.read(&ReadKeysRequest { key: key.into(), ..ReadKeysRequest::default() }).await?.keys.pop())
+    /// Reads at most `limit` current keys, from `first` up to and including `last`.
+    pub(super) async fn page(&self, first: &[u8], last: &[u8], limit: u32) -> Result<ReadKeysReply, Failure> {
+        let range_end = [last, &[0]].concat();
+        self.read(&ReadKeysRequest { key: first.into(), range_end, limit, ..ReadKeysRequest::default() }).await
     }
 
     /// Starts reading a range at a revision, or at the current one.

@@ -3,14 +3,16 @@
 use super::plan::{Action, Step};
 use crate::cli::exit::Failure;
 use crate::cli::keys::live::{Live, failure};
-use crate::proto::KeyWrite;
 use crate::proto::key_write::Operation;
+use crate::proto::{KeyWrite, StoredKey};
 use e2d_history::sort::Sorted;
 use e2d_history::{HistoryError, State};
 
 /// etcd's default limits are 128 operations and 1.5 MiB.
 const BATCH_KEYS: usize = 128;
 const BATCH_BYTES: u64 = 512 << 10;
+/// A page of current keys may have this many for each conflict that the page before it settled.
+const KEYS_PER_CONFLICT: usize = 4;
 
 /// Takes the steps for one transaction. Returns none at the end of the plan.
 pub(super) fn next_batch(plan: &mut Sorted<Step>) -> Result<Vec<Step>, HistoryError> {
@@ -41,16 +43,18 @@ pub(super) async fn apply(live: &Live, past: &mut State, batch: &mut [Step]) -> 
         match live.write(&writes).await {
             Ok(conflicts) if conflicts.is_empty() => {}
             Ok(conflicts) => {
-                // `conflicts` has the indexes of the keys that changed since the plan. Retry without them. A key that
-                // already has the wanted value, as after an interrupted run, counts as restored.
+                // `conflicts` has the indexes of the keys that changed since the plan. Retry without them.
+                let mut rejected = Vec::new();
                 let mut remaining = Vec::new();
                 for (index, (step, write)) in (0..).zip(steps.into_iter().zip(writes)) {
-                    if !conflicts.contains(&index) {
+                    if conflicts.contains(&index) {
+                        rejected.push((step, write));
+                    } else {
                         remaining.push(step);
-                    } else if !is_applied(live, write).await? {
-                        step.set_action(Action::Conflict);
                     }
                 }
+
+                mark_conflicts(live, rejected).await?;
                 pending.push(remaining);
             }
             Err(status) if status.code() != tonic::Code::Aborted => return Err(failure(status)),
@@ -86,8 +90,34 @@ fn to_write(step: &Step, past: &mut State) -> Result<KeyWrite, HistoryError> {
     })
 }
 
-/// Returns whether a key is already as the write would leave it, as after an interrupted run.
-async fn is_applied(live: &Live, write: KeyWrite) -> Result<bool, Failure> {
-    let current = live.get(&write.key).await?.map(|current| (current.value, current.lease));
-    Ok(current == (write.operation() == Operation::Put).then_some((write.value, write.lease)))
+/// Marks rejected steps, which are in key order, as conflicts. A key that already has the wanted value counts as
+/// restored instead.
+///
+/// After an interrupted run, that is every key which it wrote, so the keys are read in pages. The pages shrink where
+/// many other keys lie between them.
+async fn mark_conflicts(live: &Live, mut rejected: Vec<(&mut Step, KeyWrite)>) -> Result<(), Failure> {
+    let mut limit = rejected.len();
+    while let (Some((_, first)), Some((_, last))) = (rejected.first(), rejected.last()) {
+        let page = live.page(&first.key, &last.key, limit as u32).await?;
+        let settled = match page.keys.last() {
+            Some(end) if page.more => rejected.partition_point(|(_, write)| write.key <= end.key),
+            _ => rejected.len(),
+        };
+
+        for (step, write) in rejected.drain(..settled) {
+            let current = page.keys.iter().find(|current| current.key == write.key);
+            if !is_applied(&write, current) {
+                step.set_action(Action::Conflict);
+            }
+        }
+        limit = settled * KEYS_PER_CONFLICT;
+    }
+
+    Ok(())
+}
+
+/// Returns whether a key is already as the write would leave it.
+fn is_applied(write: &KeyWrite, current: Option<&StoredKey>) -> bool {
+    let wanted = (write.operation() == Operation::Put).then_some((&write.value, write.lease));
+    current.map(|current| (&current.value, current.lease)) == wanted
 }
