@@ -1,7 +1,7 @@
 # Three members with mutual TLS, and backups in a shared volume. See docs/e2d/container.md.
 
 x-container: &container
-  image: ${E2D_IMAGE:-localhost/e2d:0.3.0-etcd-3.6.16}
+  image: ${E2D_IMAGE:-localhost/e2d:0.4.0-etcd-3.6.16}
   read_only: true
   cap_drop: [ALL]
 

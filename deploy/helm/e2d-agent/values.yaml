@@ -1,5 +1,5 @@
 # Replace localhost with your registry. Restore drills need an image with your etcd's minor version.
-image: localhost/e2d:0.3.0-etcd-3.6.16
+image: localhost/e2d:0.4.0-etcd-3.6.16
 imagePullPolicy: ""
 imagePullSecrets: []
 

@@ -1,5 +1,5 @@
 # In a checkout, replace localhost with your registry. A tag with another etcd version upgrades etcd.
-image: localhost/e2d:0.3.0-etcd-3.6.16
+image: localhost/e2d:0.4.0-etcd-3.6.16
 imagePullPolicy: ""
 imagePullSecrets: []
 
