@@ -11,6 +11,8 @@ use std::time::Instant;
 
 /// Number of `fdatasync` calls sampled to measure disk latency.
 const SYNCS: usize = 50;
+/// The flags for SHA-256 instructions in `/proc/cpuinfo`, on x86-64 and arm64.
+const SHA_FLAGS: [&str; 2] = ["sha_ni", "sha2"];
 
 /// The machine that a benchmark ran on.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -33,12 +35,11 @@ pub(crate) struct Host {
 impl Host {
     pub(crate) fn detect(binaries: &Binaries) -> Result<Self> {
         let cpus = fs_err::read_to_string("/proc/cpuinfo")?;
-        let model = cpus.lines().find_map(|line| line.strip_prefix("model name")).unwrap_or("unknown");
         let cores = std::thread::available_parallelism()?;
         let load = fs_err::read_to_string("/proc/loadavg")?;
         let version = run_command(Command::new(binaries.e2d.as_str()).arg("version"))?;
         Ok(Self {
-            processor: format!("{}, {cores} cores", model.trim_start_matches([' ', '\t', ':'])),
+            processor: format!("{}, {cores} cores", describe_cpu(&cpus)),
             memory_mb: memory_kb(&fs_err::read_to_string("/proc/meminfo")?, "MemTotal").unwrap_or(0) / 1024,
             kernel: rustix::system::uname().release().to_string_lossy().into_owned(),
             sync_ms: sync_ms()?,
@@ -47,6 +48,15 @@ impl Host {
             etcd: first_line(&run_command(Command::new(binaries.etcd.join("etcd")).arg("--version"))?).to_owned(),
         })
     }
+}
+
+/// Returns the CPU's model, and notes if it lacks the SHA extensions that speed up snapshots and restores.
+fn describe_cpu(cpuinfo: &str) -> String {
+    let model = cpuinfo.lines().find_map(|line| line.strip_prefix("model name")).unwrap_or("unknown");
+    let model = model.trim_start_matches([' ', '\t', ':']);
+
+    let has_sha = cpuinfo.split_whitespace().any(|word| SHA_FLAGS.contains(&word));
+    if has_sha { model.to_owned() } else { format!("{model} without SHA extensions") }
 }
 
 fn sync_ms() -> Result<f64> {
@@ -66,4 +76,16 @@ fn sync_ms() -> Result<f64> {
 
 fn first_line(text: &str) -> &str {
     text.lines().next().unwrap_or_default().trim()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_cpu_without_sha_extensions_is_marked() {
+        assert_eq!(describe_cpu("model name\t: AMD EPYC\nflags\t\t: avx2 sha_ni\n"), "AMD EPYC");
+        assert_eq!(describe_cpu("Features\t: aes sha1 sha2\n"), "unknown");
+        assert_eq!(describe_cpu("model name\t: Xeon\nflags\t\t: avx2\n"), "Xeon without SHA extensions");
+    }
 }

@@ -3,7 +3,7 @@
 use crate::record::{Record, Series, format_number};
 use anyhow::Result;
 use camino::Utf8Path;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
 const INTRODUCTION: &str = "\
@@ -83,8 +83,9 @@ fn render(records: &[Record]) -> String {
     let mut page = INTRODUCTION.to_owned();
 
     let machines: BTreeSet<String> = records.iter().map(machine).collect();
-    for machine in machines {
-        let _ = writeln!(page, "\nMachine: {machine}.");
+    let numbers: BTreeMap<String, usize> = machines.into_iter().zip(1..).collect();
+    for (machine, number) in &numbers {
+        let _ = writeln!(page, "\nMachine {number}: {machine}.");
     }
 
     page.push_str("\n| benchmark | goals met |\n|---|---|\n");
@@ -96,7 +97,7 @@ fn render(records: &[Record]) -> String {
     }
 
     for record in records {
-        section(&mut page, record);
+        section(&mut page, record, numbers[&machine(record)]);
     }
     page
 }
@@ -106,7 +107,7 @@ fn machine(record: &Record) -> String {
     format!("{}, {} MB, Linux {}; {}", host.processor, host.memory_mb, host.kernel, host.etcd)
 }
 
-fn section(page: &mut String, record: &Record) {
+fn section(page: &mut String, record: &Record, machine: usize) {
     let Record { name: number, what, data_set, checked, .. } = record;
     let (name, heading) = name_and_heading(number);
     let _ = write!(page, "\n## {heading}\n\n{what}\n\nData: {data_set}. Checked in each run: {checked}.\n");
@@ -130,7 +131,8 @@ fn section(page: &mut String, record: &Record) {
 
     let command = record.command.replacen(number.as_str(), name, 1);
     let version = &record.host.e2d;
-    let _ = writeln!(page, "\nFrom `{command}` with {version}: [raw samples](benchmarks/{number}.json).");
+    let samples = format!("[raw samples](benchmarks/{number}.json)");
+    let _ = writeln!(page, "\nFrom `{command}` with {version} on machine {machine}: {samples}.");
 }
 
 fn row(page: &mut String, series: &Series) {
@@ -186,6 +188,19 @@ mod tests {
         assert!(page.contains("| p95 ≤ 5 s | 12.5 s, **missed** |"), "{page}");
         assert!(page.contains("| e2d | 3 | 2.00 s | 12.5 s |"), "{page}");
         assert!(!page.contains("Safety check failed"), "{page}");
+    }
+
+    #[test]
+    fn each_section_names_its_machine() {
+        let mut elsewhere = Record { name: "T2".into(), ..record() };
+        elsewhere.host.processor = "A, 8 cores".into();
+
+        let page = render(&[record(), elsewhere]);
+
+        assert!(page.contains("Machine 1: A, 8 cores"), "{page}");
+        assert!(page.contains("on machine 1: [raw samples](benchmarks/T2.json)"), "{page}");
+        assert!(page.contains("Machine 2: P, 2 cores"), "{page}");
+        assert!(page.contains("on machine 2: [raw samples](benchmarks/T1.json)"), "{page}");
     }
 
     #[test]
