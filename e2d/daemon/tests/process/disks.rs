@@ -249,25 +249,35 @@ mod slow {
             let small = ["--etcd-quota-bytes", "16MiB", "--snapshot-interval", "1s"];
             cluster.serve_with(&small)?;
             cluster.etcdctl(0, &["put", "first", "1"])?;
+
+            // Only live keys exhaust the quota: e2d would reclaim the history of a key that is overwritten.
             let value = "v".repeat(100_000);
-            let full = (0..300).find_map(|n| cluster.etcdctl(0, &["put", &format!("bulk{n}"), &value]).err());
+            let mut keys = 0;
+            let mut put_new_key = || {
+                keys += 1;
+                cluster.etcdctl(0, &["put", &format!("bulk{keys}"), &value])
+            };
+            let full = (0..300).find_map(|_| put_new_key().err());
             ensure!(full.is_some_and(|why| why.to_string().contains("space exceeded")), "the quota was not exceeded");
             cluster.wait_status(0, "the status to advise raising the quota", |status| {
                 // Also fill any space that e2d has reclaimed meanwhile.
-                let _ = cluster.etcdctl(0, &["put", "more", &value]);
+                let _ = put_new_key();
                 status["advice"].to_string().contains("--etcd-quota-bytes")
             })?;
             cluster.wait_health(0, "unavailable: QuotaExceeded")?;
+
             // etcd accepts deletes during NOSPACE. This creates a new revision, which triggers a snapshot.
             cluster.etcdctl(0, &["del", "first"])?;
             let read: serde_json::Value = serde_json::from_str(&cluster.etcdctl(0, &["get", "first", "-w", "json"])?)?;
             let revision = read["header"]["revision"].as_u64();
             cluster.wait_status(0, "a snapshot", |status| status["store"]["newest_revision"].as_u64() == revision)?;
+
             cluster.destroy(0)?;
             cluster.serve_with(&small)?;
             ensure!(cluster.etcdctl(0, &["alarm", "list"])?.trim().is_empty(), "the restored cluster has the alarm");
             let disarmed = cluster.log(0)?.matches(ALARM_DISARMED).count();
             ensure!(disarmed >= 1, "disarming the alarm was not logged");
+
             ensure!(cluster.stop(0)?.success());
             cluster.serve_with(&["--etcd-quota-bytes", "64MiB"])?;
             cluster.etcdctl(0, &["put", "then", "1"])?;
