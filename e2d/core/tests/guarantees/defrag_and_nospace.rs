@@ -239,6 +239,27 @@ fn nospace_recovery_compacts_defragments_and_disarms() {
     assert!(world.etcd.full.is_empty());
 }
 
+/// The sizes that the defragmentations measured are out of date once writes have resumed.
+#[test]
+fn quota_that_fills_again_at_once_is_compacted_before_the_alarm_is_disarmed() {
+    for size in [1, 3] {
+        let mut world = healthy_leader(size);
+        let members: Vec<MemberId> = (1..=size).map(|n| member(&world, n)).collect();
+        for id in &members {
+            world.on_defragmented(*id, Defragmented { took: Duration::from_secs(1), left: SMALL });
+        }
+        advance(&mut world, Duration::from_secs(1));
+        world.on_nospace_disarmed(&members);
+
+        set_all_sizes(&mut world, OVER_QUOTA);
+        advance(&mut world, Duration::from_secs(2));
+        world.observe_nospace(members.into_iter().collect(), world.now);
+
+        let verdict = nospace::consider(&world);
+        assert!(matches!(verdict, Verdict::Act(Action::Compact { .. })), "{size} members: {verdict:?}");
+    }
+}
+
 /// History that is not yet in the deltas is kept at first, and compacted only if the quota is still exceeded.
 #[test]
 fn nospace_recovery_first_keeps_history_that_deltas_need() {

@@ -31,10 +31,15 @@ fn own_member(world: &World) -> Option<MemberId> {
 /// Returns a member's database size: as reported, or as measured by a defragmentation that just finished.
 #[must_use]
 pub fn database_size(world: &World, member: &Member) -> Option<DatabaseSize> {
-    let last = world.upkeep.defragmented.get(&member.id);
-    if let Some(last) = last.filter(|last| world.now.since(last.at) < REPORT_DELAY) {
-        return Some(last.value.left);
+    if let Some(last) = world.upkeep.defragmented.get(&member.id) {
+        let is_recent = world.now.since(last.at) < REPORT_DELAY;
+        // Once NOSPACE is disarmed, writes can fill the database again.
+        let have_writes_resumed = world.upkeep.lifted_at.is_some_and(|disarmed| disarmed >= last.at);
+        if is_recent && !have_writes_resumed {
+            return Some(last.value.left);
+        }
     }
+
     if Some(member.id) == own_member(world) { world.space() } else { state_of(world, member)?.space }
 }
 
