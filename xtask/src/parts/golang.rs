@@ -17,21 +17,20 @@ const OPTIMIZED: &[&str] = &["-trimpath", "-gcflags=all=-dwarf=false"];
 /// Optimizes only the standard library, which has the garbage collector and TLS.
 const UNOPTIMIZED: &[&str] = &["-trimpath", "-gcflags=all=-dwarf=false -N -l", "-gcflags=std=-dwarf=false"];
 /// These add-ons are mostly idle in tests and are in no benchmark, but each compiles its own version of client-go.
-const UNOPTIMIZED_MODULES: [&str; 14] = [
+/// The VPC CNI and the policy enforcer are optimized, because the suite `kernel` runs them on an emulated CPU.
+const UNOPTIMIZED_MODULES: [&str; 12] = [
     "aws-iam-authenticator",
     "aws-load-balancer-controller",
     "csi-attacher",
     "csi-provisioner",
     "csi-resizer",
     "ebs-csi",
-    "kube-network-policies",
     "kube-state-metrics",
     "metrics-server",
     "node-feature-discovery",
     "node-termination-handler",
     "pod-identity-webhook",
     "sealed-secrets",
-    "vpc-cni",
 ];
 /// Strips the symbol table and debug information.
 const LINKER_FLAGS: &str = "-s -w";
