@@ -38,10 +38,12 @@ jobs:
           - lifecycle
           - restore
           - serving
+          - access
           - scale
           - surge
           - services
           - addons
+          - verify
           - recovery
           - kernel
           - platforms

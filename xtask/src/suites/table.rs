@@ -31,14 +31,28 @@ pub(crate) const PLATFORMS: &str = "platforms";
 const KUBE: &str = "e2d-tests-kube::netns";
 const STACK: &str = "e2d-tests-stack::netns";
 
-const SUITES: [Suite; 21] = [
+const SUITES: [Suite; 23] = [
     Suite { name: PLATFORMS, selectors: &[module("e2d-tests-cli::netns", "compatibility::slow")] },
     Suite { name: KERNEL, selectors: &[module(STACK, "lifecycle::slow::kernel")] },
     Suite { name: "recovery", selectors: &[module(STACK, "lifecycle::slow::stock::recovery")] },
+    Suite {
+        name: "verify",
+        selectors: &[
+            module(STACK, "lifecycle::slow::stock::verify"),
+            module(STACK, "lifecycle::slow::stock::flat_network"),
+        ],
+    },
     Suite { name: "addons", selectors: &[module(STACK, "lifecycle::slow::stock")] },
     Suite { name: "services", selectors: &[module(STACK, "lifecycle::slow::serving::services")] },
     Suite { name: "surge", selectors: &[module(STACK, "lifecycle::slow::scale::surge")] },
     Suite { name: "scale", selectors: &[module(STACK, "lifecycle::slow::scale")] },
+    Suite {
+        name: "access",
+        selectors: &[
+            module(STACK, "lifecycle::slow::serving::api_load_balancer"),
+            module(STACK, "lifecycle::slow::serving::tutorial"),
+        ],
+    },
     Suite { name: "serving", selectors: &[module(STACK, "lifecycle::slow::serving")] },
     Suite {
         name: "restore",
@@ -214,7 +228,7 @@ mod tests {
 
         assert!(filter.starts_with(&format!("(({stack} & test(/^lifecycle::slow::stock(::|$)/))) - ")), "{filter}");
         assert!(
-            filter.ends_with(&format!("- ({stack} & test(/^lifecycle::slow::stock::recovery(::|$)/))")),
+            filter.ends_with(&format!("- ({stack} & test(/^lifecycle::slow::stock::flat_network(::|$)/))")),
             "{filter}"
         );
     }
