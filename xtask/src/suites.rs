@@ -4,6 +4,7 @@ mod frozen;
 mod progress;
 mod record;
 pub(crate) mod report;
+mod results;
 mod sources;
 mod table;
 
@@ -14,7 +15,8 @@ use crate::{out, platforms};
 use anyhow::{Result, ensure};
 use frozen::Frozen;
 use progress::Progress;
-use record::{Record, Results, Verdict};
+use record::{Record, Verdict};
+use results::Results;
 use sources::{ID_DIGITS, Sources};
 use std::time::Instant;
 
@@ -55,7 +57,7 @@ pub(crate) fn run(workspace: &Workspace, request: &Request<'_>) -> Result<Tally>
     }
 
     let build = prepare_build(workspace, request)?;
-    let results = Results::of(&workspace.cache, &build.id);
+    let results = Results::of(workspace, &build.id);
 
     let names: Vec<&str> = request.suites.iter().map(|suite| suite.name).collect();
     out::note(&format!("after an interruption, run `{}`", report::resume_command(&names, &build.id)));
@@ -128,6 +130,7 @@ fn run_suite(build: &Frozen, results: &Results, suite: &Suite, resume: bool) -> 
         progress.clear()?;
     }
     record.commit = build.commit();
+    record.cpu = describe_cpu()?;
     record.tests = tests.len() as u64;
     record.left_out.clone_from(&run.left_out);
     record.missing_versions.extend(run.missing_versions.iter().cloned());
@@ -162,4 +165,13 @@ fn run_suite(build: &Frozen, results: &Results, suite: &Suite, resume: bool) -> 
     record.is_finished = !progress.is_interrupted() && !has_unexplained_failure;
     results.write(suite, &record)?;
     Ok(record)
+}
+
+fn describe_cpu() -> Result<String> {
+    let cpuinfo = fs_err::read_to_string("/proc/cpuinfo")?;
+    let model = cpuinfo.lines().find_map(|line| line.strip_prefix("model name"));
+    // The kernel names no model on arm64.
+    let model = model.map_or(std::env::consts::ARCH, |model| model.trim_start_matches(['\t', ' ', ':']));
+
+    Ok(format!("{model}, {} cores", std::thread::available_parallelism()?))
 }

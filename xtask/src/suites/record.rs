@@ -1,19 +1,18 @@
-//! The result of a suite on a build, which is kept in `results/ID/SUITE.json` in the cache directory.
+//! The result of a suite on a build.
 
 use super::progress::Progress;
-use super::table::Suite;
 use crate::test::Baseline;
-use anyhow::{Context, Result};
-use camino::{Utf8Path, Utf8PathBuf};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::fmt;
-use std::io::ErrorKind;
 
 #[derive(Debug, Default, Deserialize, Serialize)]
 pub(super) struct Record {
     /// The commit that the build was frozen at. Other commits can have the same build.
     pub(super) commit: String,
+    /// The CPU model and the number of cores, on which `seconds` depends.
+    #[serde(default)]
+    pub(super) cpu: String,
     /// How many tests the suite has.
     pub(super) tests: u64,
     pub(super) passed: u64,
@@ -37,6 +36,12 @@ impl Record {
     /// Returns the record that a new run on the same build starts with.
     pub(super) fn for_rerun(self) -> Self {
         Self { earlier_failures: &self.earlier_failures | &self.failures, baseline: self.baseline, ..Self::default() }
+    }
+
+    /// Adds the failures of another run on the same build, so that a pass on one machine hides no failure on another.
+    pub(super) fn remember_failures_of(&mut self, other: &Self) {
+        let other_failures = &other.failures | &other.earlier_failures;
+        self.earlier_failures.extend(&other_failures - &self.failures);
     }
 
     pub(super) fn follow(&mut self, progress: &Progress) {
@@ -78,61 +83,6 @@ impl fmt::Display for Verdict {
             Self::Incomplete => "incomplete",
             Self::Missing => "not run",
         })
-    }
-}
-
-/// The records of one build.
-pub(super) struct Results {
-    pub(super) id: String,
-    directory: Utf8PathBuf,
-}
-
-impl Results {
-    pub(super) fn of(cache: &Utf8Path, id: &str) -> Self {
-        Self { id: id.into(), directory: cache.join("results").join(id) }
-    }
-
-    /// Returns the builds that have records, the most recently tested first.
-    pub(super) fn all(cache: &Utf8Path) -> Result<Vec<Self>> {
-        let directory = cache.join("results");
-        if !directory.exists() {
-            return Ok(Vec::new());
-        }
-
-        let mut builds = Vec::new();
-        for entry in directory.read_dir_utf8()? {
-            let entry = entry?;
-            builds.push((entry.metadata()?.modified()?, entry.file_name().to_owned()));
-        }
-        builds.sort();
-        Ok(builds.iter().rev().map(|(_, id)| Self::of(cache, id)).collect())
-    }
-
-    /// Returns the path of the suite's log, which has each test's result and duration.
-    pub(super) fn log(&self, suite: &Suite) -> Utf8PathBuf {
-        self.directory.join(suite.name).with_extension("log")
-    }
-
-    fn path(&self, suite: &Suite) -> Utf8PathBuf {
-        self.directory.join(suite.name).with_extension("json")
-    }
-
-    pub(super) fn read(&self, suite: &Suite) -> Result<Option<Record>> {
-        let path = self.path(suite);
-        match fs_err::read(&path) {
-            Ok(json) => serde_json::from_slice(&json).with_context(|| format!("{path} is damaged; delete it")),
-            Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
-            Err(error) => Err(error.into()),
-        }
-    }
-
-    pub(super) fn write(&self, suite: &Suite, record: &Record) -> Result<()> {
-        let path = self.path(suite);
-        let temporary = path.with_extension("new");
-
-        fs_err::create_dir_all(&self.directory)?;
-        fs_err::write(&temporary, serde_json::to_string_pretty(record)?)?;
-        Ok(fs_err::rename(temporary, path)?)
     }
 }
 

@@ -1,7 +1,8 @@
 //! `cargo xtask suites`: shows which suites have passed on which build. A release requires all of them.
 
 use super::frozen;
-use super::record::{Record, Results, Verdict};
+use super::record::{Record, Verdict};
+use super::results::{RECORDED_RESULTS, Results};
 use super::sources::Sources;
 use super::table::Suite;
 use crate::out;
@@ -17,17 +18,25 @@ pub(crate) struct Options {
     /// Shows this build instead of the working tree's.
     #[arg(long, value_name = "ID", value_parser = super::parse_build_id)]
     build: Option<String>,
+    /// Copies the results of the working tree's build into the repository, so that other machines can continue it.
+    #[arg(long, conflicts_with = "build")]
+    record: bool,
 }
 
 pub(crate) fn run(workspace: &Workspace, options: &Options) -> Result<ExitCode> {
     let current = Sources::of_working_tree(&workspace.root)?.id;
-    let shown = Results::of(&workspace.cache, options.build.as_ref().unwrap_or(&current));
+    let shown = Results::of(workspace, options.build.as_ref().unwrap_or(&current));
     let title = |results: &Results| title(results, &current, frozen::exists(workspace, &results.id));
+
+    if options.record {
+        shown.record()?;
+        out::note(&format!("recorded the results in {RECORDED_RESULTS}/{current}; commit them"));
+    }
 
     out::data(&title(&shown)?);
     out::data(&table(&shown, Suite::all())?);
 
-    let others = Results::all(&workspace.cache)?.into_iter().filter(|results| results.id != shown.id);
+    let others = Results::all(workspace)?.into_iter().filter(|results| results.id != shown.id);
     for results in others.take(OTHER_BUILDS) {
         out::data(&format!("\n{}", title(&results)?));
         for line in names_by_verdict(&results, &[Verdict::Passed, Verdict::Failed, Verdict::Incomplete])? {
@@ -107,7 +116,7 @@ pub(crate) fn ensure_all_passed(workspace: &Workspace) -> Result<()> {
         "the working tree's sources differ from the commit's; commit or remove what `git status` lists"
     );
 
-    let results = Results::of(&workspace.cache, &committed.id);
+    let results = Results::of(workspace, &committed.id);
     out::note(&format!("build {}\n{}", results.id, table(&results, Suite::all())?));
     check_results(&results)
 }
@@ -147,11 +156,15 @@ mod tests {
         Suite::named(name).unwrap()
     }
 
+    fn results_in(directory: &tempfile::TempDir, id: &str) -> Results {
+        let directory = Utf8Path::from_path(directory.path()).unwrap();
+        Results::at(directory, directory, id)
+    }
+
     #[test]
     fn a_release_needs_every_suite_on_its_own_build() {
         let directory = tempfile::tempdir().unwrap();
-        let cache = Utf8Path::from_path(directory.path()).unwrap();
-        let (earlier, current) = (Results::of(cache, "aaaa"), Results::of(cache, "bbbb"));
+        let (earlier, current) = (results_in(&directory, "aaaa"), results_in(&directory, "bbbb"));
         for suite in Suite::all() {
             earlier.write(suite, &Record::passing()).unwrap();
         }
@@ -172,7 +185,7 @@ mod tests {
     #[test]
     fn the_table_names_the_failures_of_this_run_and_of_earlier_ones() {
         let directory = tempfile::tempdir().unwrap();
-        let results = Results::of(Utf8Path::from_path(directory.path()).unwrap(), "aaaa");
+        let results = results_in(&directory, "aaaa");
         results
             .write(suite("unit"), &Record { earlier_failures: ["a flaky".into()].into(), ..Record::passing() })
             .unwrap();

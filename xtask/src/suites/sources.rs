@@ -1,9 +1,10 @@
 //! Identifies a build by the sources that it is made from.
 //!
-//! The ID covers every file but the documentation. Of that, it covers the code blocks of the pages that Rust code names,
-//! because tests execute those. The tests that compare prose with the product are in the default tier, so CI runs them
-//! on every commit.
+//! The ID covers every file but the recorded results and the documentation. Of the documentation, it covers the code
+//! blocks of the pages that Rust code names, because tests execute those. The tests that compare prose with the product
+//! are in the default tier, so CI runs them on every commit.
 
+use super::results::RECORDED_RESULTS;
 use crate::markdown;
 use crate::program;
 use anyhow::{Context, Result};
@@ -55,7 +56,7 @@ impl Sources {
             if named_pages.contains(path) {
                 let page = program::read(&mut git(root, &["cat-file", "blob", &format!("{tree}:{path}")]))?;
                 manifest.push(format!("{path}\n{}", code_blocks(&page)));
-            } else if !is_documentation(path) {
+            } else if is_source(path) {
                 manifest.push(entry.to_owned());
             }
         }
@@ -80,8 +81,10 @@ fn head(root: &Utf8Path) -> Option<String> {
     Some(commit.trim().into())
 }
 
-fn is_documentation(path: &str) -> bool {
-    Utf8Path::new(path).extension() == Some("md") || path.starts_with(BENCHMARK_RESULTS)
+fn is_source(path: &str) -> bool {
+    let path = Utf8Path::new(path);
+    let is_result = path.starts_with(BENCHMARK_RESULTS) || path.starts_with(RECORDED_RESULTS);
+    !is_result && path.extension() != Some("md")
 }
 
 /// Returns the Markdown files whose path is a string in a Rust file, apart from a leading `../`. xtask executes none.
@@ -127,6 +130,7 @@ mod tests {
         assert_eq!(id_with("docs/other.md", &GUIDE.replace("status", "doctor")), original);
         assert_eq!(id_with("docs/new.md", GUIDE), original);
         assert_eq!(id_with("docs/reference/benchmarks/T1.json", "{}"), original);
+        assert_eq!(id_with("tests/results/aaaa/unit.json", "{}"), original);
     }
 
     #[test]
@@ -153,5 +157,6 @@ mod tests {
         assert_ne!(id_with("docs/guide.md", &GUIDE.replace('\n', "\r\n")), original);
         assert_ne!(id_with("docs/hello.yaml", ""), original);
         assert_ne!(id_with("src/untracked.rs", ""), original);
+        assert_ne!(id_with("tests/results.rs", ""), original);
     }
 }
