@@ -18,16 +18,17 @@ use progress::Progress;
 use record::{Record, Verdict};
 use results::Results;
 use sources::{ID_DIGITS, Sources};
-use std::time::Instant;
+use std::time::{Instant, SystemTime};
 
 pub(crate) use table::{KERNEL, PLATFORMS, Suite, check_coverage};
 
 /// Variables that would make a suite test something other than its build, or test less.
-const CONFLICTING_VARIABLES: [&str; 7] = [
+const CONFLICTING_VARIABLES: [&str; 8] = [
     "E2D_FUZZ_SEEDS",
     "E2D_TEST_BIN",
     "E2D_TEST_SCENARIO",
     "E2D_TEST_SEED",
+    "E2D_TEST_SOAK_MINUTES",
     "NEXTEST_RETRIES",
     "PROPTEST_CASES",
     "UPDATE_GOLDEN",
@@ -92,6 +93,11 @@ fn prepare_build(workspace: &Workspace, request: &Request<'_>) -> Result<Frozen>
         ensure!(!needs_release_packages, "suite {PLATFORMS} packages the working tree, which is not build {id}");
         return Frozen::open(workspace, id);
     }
+
+    // A page that made a suite fail may have been corrected since, which keeps the build's ID.
+    if request.build.is_none() && has_failed(&Results::of(workspace, &sources.id), &request.suites)? {
+        frozen::discard_if_pages_differ(workspace, &sources)?;
+    }
     if !needs_release_packages {
         return Frozen::of(workspace, &sources);
     }
@@ -103,12 +109,26 @@ fn prepare_build(workspace: &Workspace, request: &Request<'_>) -> Result<Frozen>
     Ok(build)
 }
 
+fn has_failed(results: &Results, suites: &[&Suite]) -> Result<bool> {
+    let records = suites.iter().map(|suite| results.read(suite)).collect::<Result<Vec<_>>>()?;
+    Ok(records.iter().any(|record| Verdict::of(record.as_ref()) == Verdict::Failed))
+}
+
 fn run_suite(build: &Frozen, results: &Results, suite: &Suite, resume: bool) -> Result<Record> {
     let mut progress = Progress::open(&results.log(suite))?;
     let mut record = results.read(suite)?.unwrap_or_default();
-    if resume && Verdict::of(Some(&record)) == Verdict::Passed {
+
+    // Only the machine that began a run can continue it.
+    let has_log = results.has_log_of(suite, &record)?;
+    let is_settled = match Verdict::of(Some(&record)) {
+        Verdict::Passed => true,
+        Verdict::Failed => !has_log,
+        Verdict::Incomplete | Verdict::Missing => false,
+    };
+    if resume && is_settled {
         return Ok(record);
     }
+    let resume = resume && has_log;
 
     let runner = Runner::frozen(&build.workspace);
     let listing = runner.list(&Selection::everything())?;
@@ -126,7 +146,10 @@ fn run_suite(build: &Frozen, results: &Results, suite: &Suite, resume: bool) -> 
     run.report_each_test();
 
     if !resume {
-        record = record.for_rerun();
+        // Only the log has a failure that occurred while the disk was full, so save it before the log is cleared.
+        record.failures.extend(progress.failures());
+        record = record.for_rerun(SystemTime::now());
+        results.write(suite, &record)?;
         progress.clear()?;
     }
     record.commit = build.commit();

@@ -12,7 +12,7 @@ use camino::{Utf8Path, Utf8PathBuf};
 use std::cmp::Reverse;
 use std::fs::File;
 
-/// Written last, so it marks a build as complete. Each run holds a shared lock on it.
+/// Holds the hash of the build's pages. Written last, so it marks a build as complete. Each run holds a shared lock on it.
 const MARKER: &str = "target/frozen";
 const KEPT_BUILDS: usize = 2;
 
@@ -63,15 +63,33 @@ pub(super) fn exists(workspace: &Workspace, id: &str) -> bool {
     builds(workspace).join(id).join(MARKER).exists()
 }
 
+/// Makes the next run freeze the build again if its Markdown files differ from those of `sources`.
+pub(super) fn discard_if_pages_differ(workspace: &Workspace, sources: &Sources) -> Result<()> {
+    let builds = builds(workspace);
+    let _lock = Lock::acquire(&builds)?;
+    discard_with_other_pages(&builds.join(&sources.id), &sources.pages)
+}
+
+fn discard_with_other_pages(directory: &Utf8Path, pages: &str) -> Result<()> {
+    let path = directory.join(MARKER);
+    let Ok(marker) = File::open(&path) else { return Ok(()) };
+    if fs_err::read_to_string(&path)? == pages {
+        return Ok(());
+    }
+
+    if marker.try_lock().is_err() {
+        out::note("warning: another run is using the frozen build, so it keeps its earlier Markdown files");
+        return Ok(());
+    }
+    Ok(fs_err::remove_file(path)?)
+}
+
 fn freeze(workspace: &Workspace, sources: &Sources, directory: &Utf8Path) -> Result<()> {
     parts::ensure(workspace, &[Part::Protoc, Part::CargoNextest])?;
 
-    // Cargo goes by modification times, so it could take another checkout's binaries for those of these sources.
-    let may_be_shared = !workspace.target.starts_with(&workspace.root);
-    if may_be_shared {
-        program::run(cargo().args(["clean", "--quiet", "--workspace"]))?;
-    }
-
+    // Cargo goes by modification times. After `mv file.bak file`, or in a target directory that checkouts share, it
+    // would keep the binaries of other sources.
+    program::run(cargo().args(["clean", "--quiet", "--workspace"]))?;
     build::tests()?;
     // Doctests cannot be archived, so they must pass before the build exists.
     program::run(cargo().args(["test", "--quiet", "--workspace", "--doc"]))?;
@@ -88,7 +106,7 @@ fn freeze(workspace: &Workspace, sources: &Sources, directory: &Utf8Path) -> Res
     program::read(unpack.args(["--extract-to", directory.as_str(), "--workspace-remap", directory.as_str()]))?;
     fs_err::remove_file(archive)?;
 
-    Ok(fs_err::write(directory.join(MARKER), "")?)
+    Ok(fs_err::write(directory.join(MARKER), &sources.pages)?)
 }
 
 /// Fails if the working tree is no longer what a compilation began with.
@@ -158,6 +176,26 @@ mod tests {
 
         let kept = ["in-use", "old", "newest", "incomplete"].into_iter().filter(|name| builds.join(name).exists());
         assert_eq!(kept.collect::<Vec<_>>(), ["in-use", "newest"]);
+    }
+
+    #[test]
+    fn a_build_with_other_pages_is_discarded_unless_it_is_in_use() {
+        let directory = tempfile::tempdir().unwrap();
+        let builds = Utf8Path::from_path(directory.path()).unwrap();
+        let (marker, build) = (frozen_at(builds, "a", 1), builds.join("a"));
+        fs_err::write(build.join(MARKER), "frozen").unwrap();
+        let is_kept_with = |pages| {
+            discard_with_other_pages(&build, pages).unwrap();
+            build.join(MARKER).exists()
+        };
+
+        assert!(is_kept_with("frozen"), "the pages are the same");
+
+        marker.lock_shared().unwrap();
+        assert!(is_kept_with("edited"), "the build is in use");
+
+        marker.unlock().unwrap();
+        assert!(!is_kept_with("edited"));
     }
 
     #[test]

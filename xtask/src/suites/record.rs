@@ -5,6 +5,7 @@ use crate::test::Baseline;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::fmt;
+use std::time::{SystemTime, UNIX_EPOCH};
 
 #[derive(Debug, Default, Deserialize, Serialize)]
 pub(super) struct Record {
@@ -13,6 +14,9 @@ pub(super) struct Record {
     /// The CPU model and the number of cores, on which `seconds` depends.
     #[serde(default)]
     pub(super) cpu: String,
+    /// When the run began, in milliseconds since 1970. It orders the runs of different machines.
+    #[serde(default)]
+    pub(super) started_at: u128,
     /// How many tests the suite has.
     pub(super) tests: u64,
     pub(super) passed: u64,
@@ -33,15 +37,23 @@ pub(super) struct Record {
 }
 
 impl Record {
-    /// Returns the record that a new run on the same build starts with.
-    pub(super) fn for_rerun(self) -> Self {
-        Self { earlier_failures: &self.earlier_failures | &self.failures, baseline: self.baseline, ..Self::default() }
+    /// Returns the record that a new run on the same build starts with. It counts as later than this one, even if
+    /// another machine's clock is ahead.
+    pub(super) fn for_rerun(self, now: SystemTime) -> Self {
+        let now = now.duration_since(UNIX_EPOCH).unwrap_or_default().as_millis();
+        Self {
+            started_at: now.max(self.started_at + 1),
+            earlier_failures: &self.earlier_failures | &self.failures,
+            baseline: self.baseline,
+            ..Self::default()
+        }
     }
 
     /// Adds the failures of another run on the same build, so that a pass on one machine hides no failure on another.
-    pub(super) fn remember_failures_of(&mut self, other: &Self) {
+    pub(super) fn with_failures_of(mut self, other: &Self) -> Self {
         let other_failures = &other.failures | &other.earlier_failures;
         self.earlier_failures.extend(&other_failures - &self.failures);
+        self
     }
 
     pub(super) fn follow(&mut self, progress: &Progress) {
@@ -114,11 +126,18 @@ mod tests {
     }
 
     #[test]
+    fn a_rerun_is_later_than_a_run_whose_clock_was_ahead() {
+        let ahead = Record { started_at: 5_000, ..Record::passing() };
+
+        assert_eq!(ahead.for_rerun(UNIX_EPOCH).started_at, 5_001);
+    }
+
+    #[test]
     fn a_rerun_remembers_every_earlier_failure() {
         let first = Record { failures: ["a".into()].into(), ..Record::passing() };
-        let second = Record { failures: ["b".into()].into(), ..first.for_rerun() };
+        let second = Record { failures: ["b".into()].into(), ..first.for_rerun(UNIX_EPOCH) };
 
-        let third = second.for_rerun();
+        let third = second.for_rerun(UNIX_EPOCH);
 
         assert_eq!(third.earlier_failures, ["a".into(), "b".into()].into());
         assert_eq!(Verdict::of(Some(&third)), Verdict::Incomplete);

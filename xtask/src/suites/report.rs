@@ -18,8 +18,8 @@ pub(crate) struct Options {
     /// Shows this build instead of the working tree's.
     #[arg(long, value_name = "ID", value_parser = super::parse_build_id)]
     build: Option<String>,
-    /// Copies the results of the working tree's build into the repository, so that other machines can continue it.
-    #[arg(long, conflicts_with = "build")]
+    /// Copies the build's results into the repository, so that other machines can continue it.
+    #[arg(long)]
     record: bool,
 }
 
@@ -29,8 +29,10 @@ pub(crate) fn run(workspace: &Workspace, options: &Options) -> Result<ExitCode> 
     let title = |results: &Results| title(results, &current, frozen::exists(workspace, &results.id));
 
     if options.record {
-        shown.record()?;
-        out::note(&format!("recorded the results in {RECORDED_RESULTS}/{current}; commit them"));
+        for replaced in shown.record()? {
+            out::note(&format!("deleted {RECORDED_RESULTS}/{replaced}"));
+        }
+        out::note(&format!("recorded the results in {RECORDED_RESULTS}/{}; commit them", shown.id));
     }
 
     out::data(&title(&shown)?);

@@ -8,12 +8,22 @@ use super::table::Suite;
 use crate::workspace::Workspace;
 use anyhow::{Context, Result, ensure};
 use camino::{Utf8Path, Utf8PathBuf};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
 use std::io::ErrorKind;
 
 /// The recorded results of one build, in the repository.
 pub(super) const RECORDED_RESULTS: &str = "tests/results";
 /// The results of this machine, in the cache directory.
 const LOCAL_RESULTS: &str = "results";
+
+/// A file in the repository. It repeats its path, because a merge can move it to another build's directory.
+#[derive(Deserialize, Serialize)]
+struct Recorded {
+    build: String,
+    suite: String,
+    result: Record,
+}
 
 /// The records of one build.
 pub(super) struct Results {
@@ -51,40 +61,78 @@ impl Results {
         self.local.join(suite.name).with_extension("log")
     }
 
-    /// Returns this machine's record, or else the repository's.
+    /// Returns the later of this machine's record and the repository's, with the failures of both.
     pub(super) fn read(&self, suite: &Suite) -> Result<Option<Record>> {
-        let recorded = read_record(&self.recorded, suite)?;
-        let Some(mut local) = read_record(&self.local, suite)? else { return Ok(recorded) };
+        Ok(match (self.read_local(suite)?, self.read_recorded(suite)?) {
+            (Some(local), Some(recorded)) if recorded.started_at > local.started_at => {
+                let recorded = recorded.with_failures_of(&local);
+                Some(Record { baseline: local.baseline, ..recorded })
+            }
+            (Some(local), Some(recorded)) => Some(local.with_failures_of(&recorded)),
+            (local, recorded) => local.or(recorded),
+        })
+    }
 
-        if let Some(recorded) = &recorded {
-            local.remember_failures_of(recorded);
-        }
-        Ok(Some(local))
+    /// Whether this machine's log belongs to the run of `record`.
+    pub(super) fn has_log_of(&self, suite: &Suite, record: &Record) -> Result<bool> {
+        Ok(self.read_local(suite)?.is_some_and(|local| local.started_at == record.started_at))
+    }
+
+    fn read_local(&self, suite: &Suite) -> Result<Option<Record>> {
+        read_json(&record_path(&self.local, suite))
+    }
+
+    fn read_recorded(&self, suite: &Suite) -> Result<Option<Record>> {
+        let path = record_path(&self.recorded, suite);
+        let Some(Recorded { build, suite: name, result }) = read_json(&path)? else { return Ok(None) };
+
+        let is_in_place = build == self.id && name == suite.name;
+        ensure!(is_in_place, "{path} is the result of suite {name} on build {build}; delete it");
+        Ok(Some(result))
     }
 
     pub(super) fn write(&self, suite: &Suite, record: &Record) -> Result<()> {
-        write_record(&self.local, suite, record)
+        write_json(&record_path(&self.local, suite), record)
     }
 
-    /// Copies each pass and failure into the repository, where they replace the results of any other build.
-    pub(super) fn record(&self) -> Result<()> {
+    /// Copies each pass and failure into the repository. Deletes the other builds there, and returns their IDs.
+    pub(super) fn record(&self) -> Result<Vec<String>> {
         let mut has_result = false;
         for suite in Suite::all() {
-            let Some(record) = self.read(suite)? else { continue };
-            let has_ever_failed = !record.failures.is_empty() || !record.earlier_failures.is_empty();
-            if has_ever_failed || Verdict::of(Some(&record)) == Verdict::Passed {
-                // The baseline lists this host's sysctls.
-                write_record(&self.recorded, suite, &Record { baseline: None, ..record })?;
-                has_result = true;
-            }
+            let Some(latest) = self.read(suite)? else { continue };
+            let Some(result) = result_to_record(latest, self.read_recorded(suite)?) else { continue };
+
+            let recorded = Recorded { build: self.id.clone(), suite: suite.name.into(), result };
+            write_json(&record_path(&self.recorded, suite), &recorded)?;
+            has_result = true;
         }
-        ensure!(has_result, "no suite has passed or failed on build {}; run `cargo xtask test --all` first", self.id);
+        ensure!(
+            has_result,
+            "no suite has passed or failed on build {}; pass --build for another that `cargo xtask suites` lists",
+            self.id
+        );
 
         let builds = self.recorded.with_file_name("");
-        for id in build_ids(&builds)?.iter().filter(|id| **id != self.id) {
+        let mut others = build_ids(&builds)?;
+        others.retain(|id| *id != self.id);
+        for id in &others {
             fs_err::remove_dir_all(builds.join(id))?;
         }
-        Ok(())
+        Ok(others)
+    }
+}
+
+/// Returns what the repository should hold. An incomplete run adds only the failures that it knows of.
+fn result_to_record(latest: Record, recorded: Option<Record>) -> Option<Record> {
+    // The baseline lists this host's sysctls.
+    let latest = Record { baseline: None, ..latest };
+    if Verdict::of(Some(&latest)) != Verdict::Incomplete {
+        return Some(latest);
+    }
+
+    match recorded {
+        Some(recorded) => Some(recorded.with_failures_of(&latest)),
+        None => Some(latest).filter(|latest| !latest.earlier_failures.is_empty()),
     }
 }
 
@@ -111,21 +159,19 @@ fn record_path(directory: &Utf8Path, suite: &Suite) -> Utf8PathBuf {
     directory.join(suite.name).with_extension("json")
 }
 
-fn read_record(directory: &Utf8Path, suite: &Suite) -> Result<Option<Record>> {
-    let path = record_path(directory, suite);
-    match fs_err::read(&path) {
+fn read_json<T: DeserializeOwned>(path: &Utf8Path) -> Result<Option<T>> {
+    match fs_err::read(path) {
         Ok(json) => serde_json::from_slice(&json).with_context(|| format!("{path} is damaged; delete it")),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
         Err(error) => Err(error.into()),
     }
 }
 
-fn write_record(directory: &Utf8Path, suite: &Suite, record: &Record) -> Result<()> {
-    let path = record_path(directory, suite);
+fn write_json(path: &Utf8Path, value: &impl Serialize) -> Result<()> {
     let temporary = path.with_extension("new");
 
-    fs_err::create_dir_all(directory)?;
-    fs_err::write(&temporary, serde_json::to_string_pretty(record)? + "\n")?;
+    fs_err::create_dir_all(path.with_file_name(""))?;
+    fs_err::write(&temporary, serde_json::to_string_pretty(value)? + "\n")?;
     Ok(fs_err::rename(temporary, path)?)
 }
 
@@ -133,6 +179,7 @@ fn write_record(directory: &Utf8Path, suite: &Suite, record: &Record) -> Result<
 mod tests {
     use super::*;
     use crate::test::Baseline;
+    use std::time::SystemTime;
     use tempfile::TempDir;
 
     /// Returns the results of a build as one machine sees them. All machines share the repository.
@@ -151,6 +198,10 @@ mod tests {
 
     fn failing() -> Record {
         Record { passed: 1, failures: ["a".into()].into(), ..Record::passing() }
+    }
+
+    fn later(record: Record) -> Record {
+        Record { started_at: record.started_at + 1, ..record }
     }
 
     #[test]
@@ -177,16 +228,59 @@ mod tests {
         first.write(suite("unit"), &Record::passing()).unwrap();
         first.record().unwrap();
 
-        second.write(suite("unit"), &failing()).unwrap();
+        second.write(suite("unit"), &later(failing())).unwrap();
 
         assert_eq!(verdict(&second, "unit"), Verdict::Failed);
+    }
+
+    #[test]
+    fn an_earlier_local_pass_does_not_replace_a_recorded_failure() {
+        let scratch = tempfile::tempdir().unwrap();
+        let (first, second) = (on_machine(&scratch, "first", "aaaa"), on_machine(&scratch, "second", "aaaa"));
+        first.write(suite("unit"), &Record::passing()).unwrap();
+        second.write(suite("unit"), &later(failing())).unwrap();
+
+        second.record().unwrap();
+        first.record().unwrap();
+
+        assert_eq!(verdict(&first, "unit"), Verdict::Failed);
+        assert_eq!(verdict(&on_machine(&scratch, "third", "aaaa"), "unit"), Verdict::Failed);
+        assert!(!first.has_log_of(suite("unit"), &later(failing())).unwrap(), "the log is of the earlier run");
+    }
+
+    #[test]
+    fn an_interrupted_rerun_adds_its_failures_to_a_recorded_pass() {
+        let scratch = tempfile::tempdir().unwrap();
+        let first = on_machine(&scratch, "first", "aaaa");
+        first.write(suite("unit"), &Record::passing()).unwrap();
+        first.record().unwrap();
+
+        first.write(suite("unit"), &failing().for_rerun(SystemTime::now())).unwrap();
+        first.record().unwrap();
+
+        let record = on_machine(&scratch, "second", "aaaa").read(suite("unit")).unwrap().unwrap();
+        assert_eq!(Verdict::of(Some(&record)), Verdict::Passed);
+        assert_eq!(record.earlier_failures, ["a".into()].into());
+    }
+
+    #[test]
+    fn a_result_that_was_moved_to_another_build_is_refused() {
+        let scratch = tempfile::tempdir().unwrap();
+        let (old, new) = (on_machine(&scratch, "first", "aaaa"), on_machine(&scratch, "first", "bbbb"));
+        old.write(suite("unit"), &Record::passing()).unwrap();
+        old.record().unwrap();
+
+        fs_err::rename(&old.recorded, &new.recorded).unwrap();
+
+        let error = new.read(suite("unit")).unwrap_err().to_string();
+        assert!(error.ends_with("bbbb/unit.json is the result of suite unit on build aaaa; delete it"), "{error}");
     }
 
     #[test]
     fn a_recorded_failure_stays_visible_after_a_pass_on_another_machine() {
         let scratch = tempfile::tempdir().unwrap();
         let (first, second) = (on_machine(&scratch, "first", "aaaa"), on_machine(&scratch, "second", "aaaa"));
-        second.write(suite("unit"), &Record::passing()).unwrap();
+        second.write(suite("unit"), &later(Record::passing())).unwrap();
         first.write(suite("unit"), &failing()).unwrap();
 
         first.record().unwrap();
@@ -209,7 +303,7 @@ mod tests {
         assert_eq!(verdict(&old_elsewhere, "unit"), Verdict::Passed);
 
         new.write(suite("agent"), &Record::passing()).unwrap();
-        new.record().unwrap();
+        assert_eq!(new.record().unwrap(), ["aaaa"]);
         assert_eq!(verdict(&old_elsewhere, "unit"), Verdict::Missing);
     }
 

@@ -21,6 +21,8 @@ pub(super) const ID_DIGITS: usize = 12;
 pub(crate) struct Sources {
     /// The ID of their build.
     pub(crate) id: String,
+    /// A hash of the Markdown files, whose prose the ID leaves out.
+    pub(super) pages: String,
     /// The git tree with all files.
     pub(super) tree: String,
     /// The checked-out commit, if there is one.
@@ -51,6 +53,7 @@ impl Sources {
         let named_pages = named_pages(root, tree)?;
 
         let mut manifest = Vec::new();
+        let mut pages = Vec::new();
         for entry in program::read(&mut git(root, &["ls-tree", "-r", "-z", tree]))?.split_terminator('\0') {
             let (_, path) = entry.split_once('\t').with_context(|| format!("git ls-tree printed {entry:?}"))?;
             if named_pages.contains(path) {
@@ -59,14 +62,19 @@ impl Sources {
             } else if is_source(path) {
                 manifest.push(entry.to_owned());
             }
+            pages.extend(is_page(path).then(|| entry.to_owned()));
         }
 
-        let file = tempfile::NamedTempFile::new()?;
-        fs_err::write(&file, manifest.join("\0"))?;
-        let hash = program::read(git(root, &["hash-object", "--no-filters"]).arg(file.path()))?;
-
-        Ok(Self { id: hash.chars().take(ID_DIGITS).collect(), tree: tree.into(), head: head(root) })
+        Ok(Self { id: hash(root, &manifest)?, pages: hash(root, &pages)?, tree: tree.into(), head: head(root) })
     }
+}
+
+fn hash(root: &Utf8Path, entries: &[String]) -> Result<String> {
+    let file = tempfile::NamedTempFile::new()?;
+    fs_err::write(&file, entries.join("\0"))?;
+
+    let hash = program::read(git(root, &["hash-object", "--no-filters"]).arg(file.path()))?;
+    Ok(hash.chars().take(ID_DIGITS).collect())
 }
 
 pub(super) fn git(directory: &Utf8Path, arguments: &[&str]) -> Command {
@@ -82,9 +90,13 @@ fn head(root: &Utf8Path) -> Option<String> {
 }
 
 fn is_source(path: &str) -> bool {
-    let path = Utf8Path::new(path);
-    let is_result = path.starts_with(BENCHMARK_RESULTS) || path.starts_with(RECORDED_RESULTS);
-    !is_result && path.extension() != Some("md")
+    let is_result =
+        [BENCHMARK_RESULTS, RECORDED_RESULTS].iter().any(|results| Utf8Path::new(path).starts_with(results));
+    !is_result && !is_page(path)
+}
+
+fn is_page(path: &str) -> bool {
+    Utf8Path::new(path).extension() == Some("md")
 }
 
 /// Returns the Markdown files whose path is a string in a Rust file, apart from a leading `../`. xtask executes none.
