@@ -90,7 +90,7 @@ impl Driver {
 
     /// Logs a problem with the store that keeps the agent from planning any action, whose failure would be logged.
     pub(super) fn log_blocked_by_store(&mut self) {
-        let Some(Problem { reason, message }) = self.silent_store().or_else(|| self.lease_failure()) else {
+        let Some(Problem { reason, message }) = self.unread_store().or_else(|| self.lease_failure()) else {
             self.store_warning_due = None;
             return;
         };
@@ -104,11 +104,12 @@ impl Driver {
         }
     }
 
-    /// The first request to a store that accepts connections, but never replies, takes long to time out.
-    fn silent_store(&self) -> Option<Problem> {
+    /// The first poll takes long if the store has many snapshots, is slow, or accepts connections but never replies.
+    fn unread_store(&self) -> Option<Problem> {
         let world = &self.agent.world;
-        let is_silent = world.store.is_none() && world.trouble.is_none() && self.outage.is_none();
-        is_silent.then(|| Problem::new(e2d_agent::Code::BackupPending, "the backup store has not replied yet"))
+        let is_unread = world.store.is_none() && world.trouble.is_none() && self.outage.is_none();
+        let message = "the first read of the backup store has not finished";
+        is_unread.then(|| Problem::new(e2d_agent::Code::BackupPending, message))
     }
 
     fn lease_failure(&self) -> Option<Problem> {

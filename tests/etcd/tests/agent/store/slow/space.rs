@@ -56,7 +56,7 @@ fn an_agent_whose_store_never_replies_warns() -> Result<()> {
 
     cluster.start_agent(1, &[NO_DRILLS])?;
 
-    wait_for_text(WAIT_TIMEOUT, "the backup store has not replied yet", || cluster.agent_log(1))?;
+    wait_for_text(WAIT_TIMEOUT, "the first read of the backup store has not finished", || cluster.agent_log(1))?;
     cluster.kill_agent(1);
     cluster.finish(&LogGate::new().allow("BackupPending", "the store is silent"))
 }
