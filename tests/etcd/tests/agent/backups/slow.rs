@@ -2,6 +2,7 @@
 
 use crate::oracle::{Oracle, State, number};
 use anyhow::{Context as _, Result, ensure};
+use camino::Utf8Path;
 use e2d_testkit::{EtcdVersion, LogGate, run_command, wait_for};
 use e2d_tests_etcd::{PlainCluster, Setup, Store, WAIT_TIMEOUT, files, key_file};
 use serde_json::{Value, json};
@@ -109,6 +110,26 @@ fn back_up_and_restore(version: EtcdVersion) -> Result<()> {
     cluster.finish(&gate)
 }
 
+/// Waits for the first pack. The deadline applies to each batch of deltas, so it does not depend on a fast machine.
+fn wait_for_pack(segments: &Utf8Path) -> Result<()> {
+    const DELTAS_PER_PACK: usize = 256;
+    const BATCH: usize = 32;
+
+    for wanted in (BATCH..=DELTAS_PER_PACK).step_by(BATCH) {
+        wait_for(WAIT_TIMEOUT, &format!("{wanted} deltas"), || {
+            let found = files(segments)?.len();
+            ensure!(found >= wanted, "{found} deltas");
+            Ok(())
+        })?;
+    }
+
+    wait_for(WAIT_TIMEOUT, "a pack and its index", || {
+        let packs = files(&segments.join("packs"))?;
+        ensure!(packs.len() >= 2, "{packs:?}");
+        Ok(())
+    })
+}
+
 #[test]
 fn s3_backups_are_encrypted_packed_drilled_and_replicated() -> Result<()> {
     let mut cluster = Setup::new("agent_s3", 1).store(Store::Bucket).plain()?;
@@ -126,11 +147,7 @@ fn s3_backups_are_encrypted_packed_drilled_and_replicated() -> Result<()> {
     cluster.wait_healthy(1)?;
 
     cluster.base.start_writing()?;
-    wait_for(WAIT_TIMEOUT, "a pack and its index", || {
-        let packs = files(&dir.join("store/segments/packs"))?;
-        ensure!(packs.len() >= 2, "{packs:?}");
-        Ok(())
-    })?;
+    wait_for_pack(&dir.join("store/segments"))?;
     cluster.base.wait_hashes_match()?;
     wait_for_drill(&cluster, 1, cluster.revision()?)?;
 
