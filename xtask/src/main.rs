@@ -20,6 +20,7 @@ mod out;
 mod outdated;
 mod package;
 mod parts;
+mod phases;
 mod platforms;
 mod program;
 mod release;
@@ -31,7 +32,6 @@ mod up;
 mod workspace;
 
 use anyhow::Result;
-use camino::Utf8PathBuf;
 use clap::{Parser, Subcommand};
 use parts::{EtcdVersion, Part};
 use std::process::ExitCode;
@@ -70,15 +70,8 @@ enum Task {
         /// Parts to install [default: all but the older versions of Kubernetes and glibc].
         names: Vec<Part>,
     },
-    /// Builds every release artifact for one architecture in target/release/packages.
-    Package {
-        /// The architecture to build for. Defaults to this machine's, or to that of --binaries.
-        #[arg(long)]
-        arch: Option<arch::Arch>,
-        /// Packages the existing binaries in DIR, such as target/debug, into DIR/packages.
-        #[arg(long, value_name = "DIR")]
-        binaries: Option<Utf8PathBuf>,
-    },
+    /// Builds the packages and images for one architecture in target/release/packages.
+    Package(package::Options),
     /// Publishes the packages of both architectures as a GitHub release and as images.
     Release(release::Options),
     /// Runs the default tier of tests, or named suites, and reports what it left out.
@@ -152,7 +145,7 @@ fn run(task: Task) -> Result<ExitCode> {
         Task::Up { control_plane: true, .. } => up::aws::run_control_plane(&workspace),
         Task::Up { nodes, etcd, keep, .. } => up::run(&workspace, nodes.parse()?, etcd, keep),
         Task::Parts { names } => Ok(parts::run(&workspace, &names)),
-        Task::Package { arch, binaries } => package::run(&workspace, arch, binaries.as_deref()),
+        Task::Package(options) => package::run(&workspace, &options),
         Task::Release(options) => release::run(&workspace, &options),
         Task::Test(options) => test::run(&workspace, &options),
         Task::Suites(options) => suites::report::run(&workspace, &options),

@@ -11,8 +11,8 @@ use std::process::Command;
 
 const PACKAGES: [&str; 2] = ["e2d", "control-plane"];
 
-/// Builds both products, checks that they need no newer glibc than promised, and returns their directory.
-pub(super) fn release(workspace: &Workspace, arch: Arch) -> Result<Utf8PathBuf> {
+/// Builds these binaries, checks that they need no newer glibc than promised, and returns their directory.
+pub(super) fn release(workspace: &Workspace, arch: Arch, binaries: &[&str]) -> Result<Utf8PathBuf> {
     let target = arch.rust_target();
     install_target(workspace, &target)?;
     parts::install(workspace, Part::Protoc)?;
@@ -20,17 +20,17 @@ pub(super) fn release(workspace: &Workspace, arch: Arch) -> Result<Utf8PathBuf> 
 
     let mut build = Command::new(&zigbuild);
     build.args(["zigbuild", "--release", "--locked", "--target", &format!("{target}.{OLDEST_GLIBC}")]);
-    for package in PACKAGES {
-        build.args(["--package", package]);
-    }
+    // Naming both packages gives the dependencies the same features, and so the same code, whichever binary is built.
+    build.args(PACKAGES.iter().flat_map(|package| ["--package", package]));
+    build.args(binaries.iter().flat_map(|binary| ["--bin", binary]));
     build.env("CARGO_ZIGBUILD_PYTHON_PATH", zigbuild.with_file_name("python"));
     // Unlike GCC, Zig keeps the frame pointer, which takes one of x86-64's few registers from zstd's inner loops.
     build.env("CFLAGS_x86_64_unknown_linux_gnu", "-fomit-frame-pointer");
     run(build.current_dir(&workspace.root))?;
 
     let directory = workspace.target.join(target).join("release");
-    for package in PACKAGES {
-        Elf::read(&directory.join(package))?.check_portable(package)?;
+    for binary in binaries {
+        Elf::read(&directory.join(binary))?.check_portable(binary)?;
     }
     Ok(directory)
 }

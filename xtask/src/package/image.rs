@@ -6,7 +6,7 @@
 use super::release::Release;
 use super::{Job, Staged};
 use crate::arch::Arch;
-use crate::parts::{self, Part};
+use crate::parts;
 use crate::program::read;
 use anyhow::{Context, Result};
 use camino::{Utf8Path, Utf8PathBuf};
@@ -49,10 +49,8 @@ struct Image<'a> {
 }
 
 pub(super) fn build(job: &Job<'_>) -> Result<()> {
-    parts::ensure(job.workspace, &[Part::Umoci])?;
     let base = parts::base_layer(job.workspace, job.arch)?;
     let e2d = layer(job, "e2d", &job.e2d.prefix, "bin")?;
-    let control_plane = layer(job, "control-plane", &job.control_plane.prefix, "bin")?;
 
     for etcd in job.all_etcds() {
         let name = format!("etcd-{}", etcd.version);
@@ -62,8 +60,10 @@ pub(super) fn build(job: &Job<'_>) -> Result<()> {
     }
 
     // control-plane reads backups with e2d, and uploads both binaries to the machines.
+    let Some(product) = &job.control_plane else { return Ok(()) };
+    let control_plane = layer(job, "control-plane", &product.prefix, "bin")?;
     let layers = [base.as_path(), &e2d, &control_plane];
-    Image { product: &job.control_plane, suffix: String::new(), layers, config: CONTROL_PLANE_CONFIG }.write(job)
+    Image { product, suffix: String::new(), layers, config: CONTROL_PLANE_CONFIG }.write(job)
 }
 
 /// Writes a layer that has the directory `binaries` of `prefix`, and its licence notices, in `/usr`.
