@@ -1,7 +1,7 @@
 //! `list` and `render`, and errors that need no API server.
 
 use crate::project::{AWKWARD, PASSWORD, PASSWORD_BASE64, Project, find};
-use e2d_testkit::built_binary;
+use e2d_testkit::binary_under_test;
 use k8s_openapi::api::core::v1::Secret;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -145,7 +145,7 @@ fn without_facts_only_online_commands_ask_aws() {
     let project = Project::new();
     project.run("list", 0);
     for (command, asks_aws) in [("addons render", false), ("addons plan", true)] {
-        let mut command = project.tool(built_binary("control-plane").as_str(), command);
+        let mut command = project.tool(binary_under_test("control-plane").as_str(), command);
         let output = command.env("AWS_ENDPOINT_URL", "http://127.0.0.1:1").output().unwrap();
         let error = String::from_utf8(output.stderr).unwrap();
         assert!(!output.status.success() && error.contains("--facts"), "{error}");

@@ -1,6 +1,6 @@
 //! A directory with a cluster file and facts, in which tests run `control-plane addons`.
 
-use e2d_testkit::built_binary;
+use e2d_testkit::binary_under_test;
 use serde_json::{Value, json};
 use std::path::PathBuf;
 use std::process::Command;
@@ -92,7 +92,7 @@ impl Project {
         let file = json!({"sysenv": "prod", "region": "us-east-1", "public_base_domain": "example.com", "clusters": [cluster]});
         // YAML, unlike JSON, needs these escaped.
         self.write("clusters.yaml", &file.to_string().replace('\u{85}', "\\u0085").replace('\u{7f}', "\\u007f"));
-        self.tool(built_binary("control-plane").as_str(), &format!("addons {arguments} --facts facts.json"))
+        self.tool(binary_under_test("control-plane").as_str(), &format!("addons {arguments} --facts facts.json"))
     }
 
     /// Checks the exit code and that no secret was printed. Returns standard output and standard error.

@@ -1,7 +1,7 @@
 //! The logs of daemons and commands.
 
 use crate::workspace::Workspace;
-use e2d_testkit::{Proxy, ProxyAction, built_binary};
+use e2d_testkit::{Proxy, ProxyAction, binary_under_test};
 use serde_json::{Value, json};
 use std::io::{BufRead as _, BufReader};
 use std::process::{Command, Stdio};
@@ -38,7 +38,7 @@ fn api_responses_and_tokens_are_not_logged() {
     });
     let workspace = Workspace::new();
     workspace.write("kubeconfig", kubeconfig.to_string());
-    let mut command = Command::new(built_binary("control-plane"));
+    let mut command = Command::new(binary_under_test("control-plane"));
     command.args("dns --listen 127.0.0.1:0 --domain a.test --kubeconfig".split(' ')).arg(workspace.path("kubeconfig"));
     let mut dns = command.env_clear().env("CONTROL_PLANE_LOG_LEVEL", "debug").stderr(Stdio::piped()).spawn().unwrap();
     let (mut stderr, mut log) = (BufReader::new(dns.stderr.take().unwrap()), String::new());

@@ -1,6 +1,6 @@
 //! A temporary directory in which tests run `control-plane` without credentials or a network.
 
-use e2d_testkit::built_binary;
+use e2d_testkit::binary_under_test;
 use std::path::PathBuf;
 use std::process::{Command, Output};
 use tempfile::TempDir;
@@ -35,7 +35,7 @@ impl Workspace {
 
     /// Runs a shell script with `control-plane` in `PATH`. AWS calls go to a closed loopback port.
     pub(crate) fn shell(&self, script: &str) -> Run {
-        let binary = built_binary("control-plane");
+        let binary = binary_under_test("control-plane");
         let mut shell = Command::new("sh");
         shell.args(["-ec", script]).current_dir(self.0.path()).env_clear().env("HOME", self.0.path());
         shell.env("PATH", format!("{}:/usr/bin:/bin", binary.parent().unwrap()));

@@ -1,6 +1,6 @@
 //! What `control-plane boot` generates for a controller's Node and the node controller.
 
-use e2d_testkit::built_binary;
+use e2d_testkit::binary_under_test;
 use serde_json::{Value, json};
 use std::process::Command;
 
@@ -14,7 +14,7 @@ fn the_cluster_file_sets_the_master_taint_and_the_reserved_domains() {
     fs_err::write(path("clusters.yaml"), CLUSTER).unwrap();
     fs_err::write(path("machine.yaml"), "{node: c1, address: 10.0.0.1, zone: a, region: lab}").unwrap();
     for line in ["secrets store", "boot --secrets store --machine machine.yaml --controllers 10.0.0.1 --root root"] {
-        let mut command = Command::new(built_binary("control-plane"));
+        let mut command = Command::new(binary_under_test("control-plane"));
         let output =
             command.args(line.split(' ')).arg("--file=clusters.yaml").current_dir(&directory).output().unwrap();
         assert!(output.status.success(), "{output:?}");

@@ -2,7 +2,7 @@
 
 use crate::ec2::Ec2;
 use e2d_pki::{Ca, KeyType, Name};
-use e2d_testkit::built_binary;
+use e2d_testkit::binary_under_test;
 use serde_json::{Value, json};
 use std::os::unix::fs::MetadataExt;
 use std::process::Command;
@@ -53,7 +53,7 @@ impl Worker {
     #[track_caller]
     fn run(&self, flags: &str, variables: &[(&str, &str)], exit: i32, expected: &str) {
         let line = format!("join --file clusters.yaml --ca-file ca.crt --root root {flags}");
-        let mut command = Command::new(built_binary("control-plane"));
+        let mut command = Command::new(binary_under_test("control-plane"));
         command.env_clear().env("HOME", self.0.path()).envs(variables.iter().copied());
         command.args(line.split_whitespace()).current_dir(&self.0).env("CONTROL_PLANE_JOIN_TOKEN", TOKEN);
         let output = command.output().unwrap();

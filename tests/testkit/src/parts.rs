@@ -81,6 +81,9 @@ pub struct Parts {
 }
 
 impl Parts {
+    /// The commit of the last release.
+    pub const LAST_RELEASE: &str = "4c4a6602";
+
     /// Uses `E2D_TEST_PARTS`, or else `parts` in e2d's cache directory. That is the first of `$E2D_CACHE`,
     /// `$XDG_CACHE_HOME/e2d` and `~/.cache/e2d` whose variable is set.
     pub fn locate() -> Result<Self> {
@@ -164,6 +167,16 @@ impl Parts {
             bail!("{binary} is missing; build it: cargo xtask parts e2d-2bf9cee");
         }
         Ok(binary)
+    }
+
+    /// Returns the directory with the last release's binaries, its `packages`, and its charts in `helm`.
+    pub fn last_release(&self) -> Result<Utf8PathBuf> {
+        let part = format!("release-{}", Self::LAST_RELEASE);
+        let dir = self.dir.join(&part);
+        if !dir.join("packages/SHA256SUMS").is_file() {
+            bail!("the last release is not in {dir}; build it: cargo xtask parts {part}");
+        }
+        Ok(dir)
     }
 
     /// Returns the e2d binary under test: `E2D_TEST_BIN`, or else the one in this test's target directory. If it is

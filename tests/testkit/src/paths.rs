@@ -2,6 +2,7 @@
 //!
 //! A suite runs from a frozen copy of both. A path that is fixed at compile time would lead back to the working tree.
 
+use crate::Parts;
 use camino::{Utf8Path, Utf8PathBuf};
 
 /// The variable for the root of the frozen sources.
@@ -15,16 +16,15 @@ pub fn repository_path(path: &str) -> Utf8PathBuf {
     Utf8Path::new(&root).join(path)
 }
 
-/// Returns the path of a binary that was built together with the running test, whatever `E2D_TEST_BIN` says.
+/// Returns the path of `e2d` or `control-plane`, in the directory of [`Parts::e2d`].
 ///
 /// # Panics
 ///
-/// If the caller is not a test executable in a Cargo target directory.
+/// If e2d is not built.
 #[must_use]
 #[expect(clippy::expect_used, reason = "only tests call this")]
-pub fn built_binary(name: &str) -> Utf8PathBuf {
-    let test = std::env::current_exe().ok().and_then(|path| Utf8PathBuf::try_from(path).ok());
-    test.and_then(|test| beside_test(&test, name)).expect("the test is not in a Cargo target directory")
+pub fn binary_under_test(name: &str) -> Utf8PathBuf {
+    Parts::e2d().expect("e2d is not built").with_file_name(name)
 }
 
 /// Maps a test executable such as `target/debug/deps/netns-1f` to `target/debug/NAME`.

@@ -165,12 +165,13 @@ fn send_unsigned(address: SocketAddr, request: &str) -> Result<String> {
 }
 
 /// Sends an HTTP request that starts with `head`, and returns the whole response.
-pub(crate) fn send_raw(address: SocketAddr, head: &str, body: &str) -> Result<String> {
+pub(crate) fn send_raw(address: SocketAddr, head: &str, body: impl AsRef<[u8]>) -> Result<String> {
     let mut stream = TcpStream::connect_timeout(&address, Duration::from_secs(1))?;
     // moto imports a service's code on the first request for it.
     stream.set_read_timeout(Some(TIMEOUT))?;
-    let length = body.len();
-    write!(stream, "{head}\r\nHost: {address}\r\nContent-Length: {length}\r\nConnection: close\r\n\r\n{body}")?;
+    let length = body.as_ref().len();
+    write!(stream, "{head}\r\nHost: {address}\r\nContent-Length: {length}\r\nConnection: close\r\n\r\n")?;
+    stream.write_all(body.as_ref())?;
     let mut response = String::new();
     stream.read_to_string(&mut response).context("cannot read the HTTP response")?;
     ensure!(!response.is_empty(), "the HTTP response is empty");

@@ -5,7 +5,7 @@ mod s3;
 
 use crate::s3::{address, send_raw, wait_for_response};
 use crate::{Namespace, Parts, Process, Proxy, ProxyAction, S3Server, Scratch};
-use anyhow::{Result, ensure};
+use anyhow::{Result, bail, ensure};
 use camino::{Utf8Path, Utf8PathBuf};
 use std::collections::HashMap;
 use std::net::SocketAddr;
@@ -108,6 +108,24 @@ impl StoreServer {
                 ("AWS_SECRET_ACCESS_KEY", s3::SECRET.into()),
             ],
         }
+    }
+
+    /// Uploads an object to an emulator of Azure or GCS, without e2d's client.
+    pub fn put(&self, machine: &Namespace, name: &str, bytes: &[u8]) -> Result<()> {
+        let (account, token) = (Self::AZURE_ACCOUNT, Self::AZURE_SAS);
+        let head = match self.kind {
+            ServerKind::Azurite => {
+                format!("PUT /{account}/{BUCKET}/{name}?{token} HTTP/1.1\r\nx-ms-blob-type: BlockBlob")
+            }
+            ServerKind::FakeGcs => {
+                format!("POST /upload/storage/v1/b/{BUCKET}/o?uploadType=media&name={name} HTTP/1.1")
+            }
+            other => bail!("{other:?} requires a signed request"),
+        };
+
+        let response = machine.inside(|| send_raw(self.address, &head, bytes))??;
+        ensure!(response.starts_with("HTTP/1.1 2"), "cannot upload {name}: {response}");
+        Ok(())
     }
 
     /// Imposes GCS's limit of one write a second to each object, which its emulator lacks. Returns the number of writes

@@ -2,7 +2,7 @@
 
 use crate::ec2::instance_id;
 use anyhow::Result;
-use e2d_testkit::{EtcdVersion, Parts, Process, Scratch, built_binary, run_command, wait_for};
+use e2d_testkit::{EtcdVersion, Parts, Process, Scratch, binary_under_test, run_command, wait_for};
 use k8s_openapi::ByteString;
 use rcgen::{CertificateParams, DistinguishedName, DnType, KeyPair};
 use serde_json::{Value, json};
@@ -12,7 +12,7 @@ use std::sync::LazyLock;
 use std::time::Duration;
 
 pub(super) const TIMEOUT: Duration = Duration::from_mins(2);
-pub(super) static CONTROL_PLANE: LazyLock<String> = LazyLock::new(|| built_binary("control-plane").into());
+pub(super) static CONTROL_PLANE: LazyLock<String> = LazyLock::new(|| binary_under_test("control-plane").into());
 const TOKENS: &str =
     "admin,admin,1,system:masters\ncontroller,controller,2,cloud-lifecycle-controller\ndns,dns,3,control-plane:dns\n";
 const API_SERVER: &str = "--etcd-servers=http://127.0.0.1:2379 --advertise-address=10.0.0.1 --bind-address=127.0.0.1 \

@@ -3,7 +3,7 @@
 use anyhow::{Context as _, Result, bail, ensure};
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_testkit::{
-    Clock, EtcdVersion, LogGate, Parts, Process, Proxy, S3Server, Scratch, Signal, built_binary, is_serving,
+    Clock, EtcdVersion, LogGate, Parts, Process, Proxy, S3Server, Scratch, Signal, binary_under_test, is_serving,
     run_command, send_signal, wait_for, wait_for_json, without_e2d_variables, write_executable,
 };
 use serde_json::Value;
@@ -154,7 +154,7 @@ impl Cluster {
     /// Runs a shell command in `directory`, with e2d and etcd's tools in `PATH` and a node's configuration in the
     /// environment.
     pub(crate) fn shell(&self, n: usize, directory: &Utf8Path, command: &str) -> Result<Output> {
-        let binary = built_binary("e2d").with_file_name("");
+        let binary = binary_under_test("e2d").with_file_name("");
         let mut shell = Command::new("/bin/sh");
         shell.args(["-c", command]).current_dir(directory).env_clear().envs(self.variables.iter().cloned());
         shell.env("PATH", format!("{binary}:{}:/usr/bin:/bin", self.bin_dir)).env("AWS_EC2_METADATA_DISABLED", "true");
@@ -457,7 +457,7 @@ fn ensure_contains(text: &str, parts: &[&str]) -> Result<()> {
 
 /// Returns a command for the e2d binary, without the `E2D_*` variables of the test's environment.
 pub(crate) fn e2d() -> Command {
-    without_e2d_variables(Command::new(built_binary("e2d")))
+    without_e2d_variables(Command::new(binary_under_test("e2d")))
 }
 
 /// Returns a log gate that allows the warnings expected when a test kills nodes.

@@ -5,9 +5,8 @@
 
 use super::Shop;
 use anyhow::{Context as _, Result, ensure};
-use e2d_testkit::{Parts, repository_path};
-use e2d_tests_kube::{Laptop, print_measurement};
-use std::time::Instant;
+use e2d_testkit::{Parts, repository_path, step};
+use e2d_tests_kube::Laptop;
 
 const DIRECTORY: &str = "tests/kube/tests/netns/undo/scenarios";
 
@@ -24,13 +23,12 @@ impl Shop {
             let directory = self.0.state_dir().0.with_file_name(name);
             fs_err::create_dir(&directory)?;
 
-            let started = Instant::now();
-            let outcome = self.sh(&format!(
+            let commands = format!(
                 "{variables}
                 source '{scripts}/common.sh'; source '{scripts}/{file}.sh'
                 begin {file}-{index} '{directory}'; test_{name}"
-            ));
-            print_measurement(name, &started.elapsed());
+            );
+            let outcome = step(name, || self.sh(&commands));
 
             if let Err(error) = outcome {
                 failures.push(format!("{name} failed; see {directory}/trace.txt\n{error:#}"));

@@ -8,10 +8,10 @@ mod serving;
 mod stock;
 
 use super::{deployment, first_boot, operations, routes, shutdown};
-use anyhow::{Context as _, Result, anyhow, ensure};
+use anyhow::{Result, anyhow, ensure};
 use e2d_tests_stack::{Account, Machines, iam};
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 /// If set, a failed step keeps the cluster running for inspection.
 const KEEP: &str = "E2D_TEST_KEEP";
@@ -25,20 +25,23 @@ struct Steps<'a> {
 
 impl Steps<'_> {
     fn run(&mut self, name: &'static str, step: impl FnOnce(&Account) -> Result<()>) -> Result<()> {
-        let started = Instant::now();
-        let result = catch_unwind(AssertUnwindSafe(|| step(self.account)));
-        match result.unwrap_or_else(|_| Err(anyhow!("an assertion failed"))) {
-            Ok(()) => println!("{name}: passed in {:.0?}", started.elapsed()),
+        let result = e2d_testkit::step(name, || {
+            let outcome = catch_unwind(AssertUnwindSafe(|| step(self.account)));
+            outcome.unwrap_or_else(|_| Err(anyhow!("an assertion failed")))
+        });
+
+        match result {
+            Ok(()) => {}
             Err(error) if std::env::var_os(KEEP).is_some() => {
                 let marker = self.account.path().join("keep");
                 fs_err::write(&marker, "")?;
-                println!("{name}: failed: {error:#}\nRemove {marker} to continue with the next step.");
+                println!("{error:#}\nRemove {marker} to continue with the next step.");
                 while marker.exists() {
                     std::thread::sleep(Duration::from_secs(1));
                 }
                 self.failed.push(name);
             }
-            Err(error) => return Err(error).context(name),
+            Err(error) => return Err(error),
         }
         Ok(())
     }
