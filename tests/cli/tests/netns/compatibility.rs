@@ -4,6 +4,7 @@
 mod agent;
 mod slow;
 mod stack;
+mod stores;
 
 use crate::machine::{Machine, log_gate};
 use anyhow::{Context as _, Result, ensure};
@@ -15,25 +16,35 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::process::Command;
 
 /// Each release's commit, and the etcd cluster ID in its fixture.
-const RELEASES: [(&str, u64); 4] = [
+const RELEASES: [(&str, u64); 5] = [
     ("2bf9cee", 0x976d_3ce4_7114_8283),
     ("6294357", 0x4a4b_a96a_21bc_8ddb),
     ("8f091764", 0x1c73_9a3a_169c_a1ab),
     ("ef5e2d80", 0x5d61_1113_827b_5e11),
+    ("4c4a6602", 0xa76f_c121_1a81_603e),
 ];
 /// The releases whose fixture has a replica.
-const RELEASES_WITH_A_REPLICA: [&str; 2] = ["8f091764", "ef5e2d80"];
+const RELEASES_WITH_A_REPLICA: [&str; 3] = ["8f091764", "ef5e2d80", "4c4a6602"];
 /// The member has a loopback address, so only its own machine can prove that its disk is gone.
 const MACHINE_ID: &str = "0123456789abcdef0123456789abcdef";
+
+/// The commands that mount a fixture's `store`, and the flag that selects it. A replica accepts only the primary store
+/// whose URL it has recorded.
+const LOCAL_STORE: (&str, &str) =
+    ("mount -t tmpfs tmpfs /srv; mkdir /srv/store; mount --bind store /srv/store", "--snapshot-url=file:///srv/store/");
 
 fn fixture(release: &str) -> Utf8PathBuf {
     repository_path(&format!("tests/cli/tests/netns/data/release-{release}"))
 }
 
 fn unpack(test: &str, release: &str) -> Result<Machine> {
+    unpack_archive(test, release, "node")
+}
+
+fn unpack_archive(test: &str, release: &str, name: &str) -> Result<Machine> {
     let machine = Machine::new(&format!("{test}-{release}"), EtcdVersion::V3_6)?;
-    let node = fixture(release).join("node.tar.zst");
-    run_command(machine.command("tar").args(["--extract", "--zstd", "--file", node.as_str()]))?;
+    let archive = fixture(release).join(format!("{name}.tar.zst"));
+    run_command(machine.command("tar").args(["--extract", "--zstd", "--file", archive.as_str()]))?;
     Ok(machine)
 }
 
@@ -48,16 +59,20 @@ fn serve_expected_keys(machine: &Machine, flags: &[&str]) -> Result<u64> {
 
 /// Starts a node on the fixture and checks its keys. Returns the node and etcd's cluster ID.
 fn start_with_expected_keys(machine: &Machine, flags: &[&str]) -> Result<(Process, u64)> {
+    let (mount, store) = LOCAL_STORE;
+    start_on_store(machine, mount, &[&[store], flags].concat())
+}
+
+/// Like [`start_with_expected_keys`], for the store that the shell commands in `setup` and the flags select.
+fn start_on_store(machine: &Machine, setup: &str, flags: &[&str]) -> Result<(Process, u64)> {
     let directory = machine.dir();
     // An overlay in the node's own mount namespace, because a container may have no /etc/machine-id to mount over.
     let machine_id =
         format!("mkdir -p etc; echo {MACHINE_ID} > etc/machine-id; mount -t overlay -o lowerdir=etc:/etc overlay /etc");
-    // A replica accepts only the primary store whose URL it has recorded.
-    let setup = format!("{machine_id}; mount -t tmpfs tmpfs /srv; mkdir /srv/store; mount --bind store /srv/store");
+    let setup = format!("{machine_id}; {setup}");
 
-    let store = "--snapshot-url=file:///srv/store/";
     let passphrase = format!("--snapshot-passphrase-file={directory}/passphrase");
-    let node = machine.run_with_mounts("node", &setup, &[&[store, &passphrase], flags].concat())?;
+    let node = machine.run_with_mounts("node", &setup, &[&[passphrase.as_str()], flags].concat())?;
     machine.wait_status("the node to serve", is_serving)?;
 
     let expected: Value = serde_json::from_slice(&fs_err::read(directory.join("expected.json"))?)?;

@@ -3,7 +3,7 @@
 use anyhow::{Context as _, Result, ensure};
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_testkit::{
-    EtcdVersion, LogGate, Network, Parts, PkiDir, Process, Scratch, is_serving, run_command, wait_for_json,
+    EtcdVersion, LogGate, Namespace, Network, Parts, PkiDir, Process, Scratch, is_serving, run_command, wait_for_json,
     without_e2d_variables,
 };
 use e2d_tests_cli::CommandOutput;
@@ -32,6 +32,10 @@ impl Machine {
 
     pub(crate) fn dir(&self) -> &Utf8Path {
         self.scratch.path()
+    }
+
+    pub(crate) fn namespace(&self) -> &Namespace {
+        self.network.node(1)
     }
 
     pub(crate) fn address(&self) -> String {
@@ -127,11 +131,13 @@ impl Machine {
         wait_for_json(WAIT_TIMEOUT, what, || self.json(&["status"]), wanted).map(drop)
     }
 
-    /// Runs etcdctl from a shell that has evaluated the output of `e2d env`.
+    /// Runs etcdctl from a shell that has evaluated the output of `e2d env`, and uses the machine's `etc/hosts` if any.
     pub(crate) fn etcdctl(&self, env: &[&str], arguments: &str) -> Result<String> {
         let variables = self.cli_ok(&[&["env"], env].concat())?;
-        let script = format!("{variables}exec {}/etcdctl {arguments}", self.etcd);
-        run_command(self.command("sh").args(["-c", &script]))
+        let hosts = "test ! -e etc/hosts || mount --bind etc/hosts /etc/hosts";
+
+        let script = format!("{hosts}\n{variables}exec {}/etcdctl {arguments}", self.etcd);
+        run_command(self.command("unshare").args(["--mount", "sh", "-c", &script]))
     }
 
     /// Ends the test, and fails if the logs contain a warning or error that `gate` does not allow.

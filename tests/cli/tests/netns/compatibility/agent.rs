@@ -1,21 +1,14 @@
 //! The agent's store of each release still restores, and a later agent continues it.
 
-use super::fixture;
+use super::unpack_archive;
 use crate::machine::{Machine, WAIT_TIMEOUT, log_gate};
 use anyhow::{Result, ensure};
-use e2d_testkit::{EtcdVersion, Process, run_command, wait_for};
+use e2d_testkit::{Process, run_command, wait_for};
 use serde_json::Value;
 use std::process::Command;
 
 /// The releases that have an agent.
-const RELEASES: [&str; 1] = ["ef5e2d80"];
-
-fn unpack(test: &str, release: &str) -> Result<Machine> {
-    let machine = Machine::new(&format!("{test}-{release}"), EtcdVersion::V3_6)?;
-    let archive = fixture(release).join("agent.tar.zst");
-    run_command(machine.command("tar").args(["--extract", "--zstd", "--file", archive.as_str()]))?;
-    Ok(machine)
-}
+const RELEASES: [&str; 2] = ["ef5e2d80", "4c4a6602"];
 
 /// Builds an e2d command that uses the fixture's store.
 fn e2d(machine: &Machine, arguments: &str) -> Command {
@@ -56,7 +49,7 @@ fn serve_export(machine: &Machine, epoch: u8) -> Result<Process> {
 #[test]
 fn each_epoch_of_a_released_agent_store_is_exported() -> Result<()> {
     for release in RELEASES {
-        let machine = unpack("agent-export", release)?;
+        let machine = unpack_archive("agent-export", release, "agent")?;
         for epoch in [1, 2] {
             serve_export(&machine, epoch)?.kill()?;
         }
@@ -68,7 +61,7 @@ fn each_epoch_of_a_released_agent_store_is_exported() -> Result<()> {
 #[test]
 fn an_agent_continues_the_epoch_of_a_released_agent() -> Result<()> {
     for release in RELEASES {
-        let machine = unpack("agent-upgrade", release)?;
+        let machine = unpack_archive("agent-upgrade", release, "agent")?;
         let mut etcd = start_etcd(&machine, "etcd")?;
 
         let mut command = e2d(&machine, "agent --endpoints http://127.0.0.1:2379 --log-format json");

@@ -30,7 +30,7 @@ const IDENTITIES: [(&str, &[&str]); 18] = [
 ];
 
 /// Each released template: its release, its file, and the arguments that print its successor.
-const TEMPLATES: [(&str, &str, &str); 9] = [
+const TEMPLATES: [(&str, &str, &str); 13] = [
     ("6294357", "template.json", "template --cluster tools --facts facts.json"),
     ("8f091764", "template.json", "template --placeholders"),
     ("8f091764", "template-backups.json", "template --placeholders --stack backups"),
@@ -40,6 +40,10 @@ const TEMPLATES: [(&str, &str, &str); 9] = [
     ("ef5e2d80", "template-backups.json", "template --placeholders --stack backups"),
     ("ef5e2d80", "template-issuer.json", "template --placeholders --stack issuer"),
     ("ef5e2d80", "template-key.json", "template --placeholders --stack key"),
+    ("4c4a6602", "template.json", "template --placeholders"),
+    ("4c4a6602", "template-backups.json", "template --placeholders --stack backups"),
+    ("4c4a6602", "template-issuer.json", "template --placeholders --stack issuer"),
+    ("4c4a6602", "template-key.json", "template --placeholders --stack key"),
 ];
 
 /// Runs `control-plane` in the fixture's directory, and requires success without warnings.
@@ -73,7 +77,7 @@ fn a_released_cluster_file_and_facts_are_accepted() -> Result<()> {
     let manifests = control_plane("6294357", "addons render --cluster tools --facts facts.json")?;
     ensure!(manifests.contains("subnet-0a1b2c3d4e5f60001") && manifests.contains("k8s-node-tools-bootstrap"));
 
-    for release in ["8f091764", "ef5e2d80"] {
+    for release in ["8f091764", "ef5e2d80", "4c4a6602"] {
         ensure!(control_plane(release, "config check --strict")? == "tools: valid\n");
     }
     Ok(())
