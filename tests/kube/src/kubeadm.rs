@@ -2,8 +2,10 @@
 
 use crate::{IMPORT_IMAGE, Machine};
 use anyhow::{Context, Result};
-use camino::Utf8PathBuf;
-use e2d_testkit::{EtcdVersion, LogGate, Namespace, Network, Parts, S3Server, Scratch, repository_path, run_command};
+use camino::{Utf8Path, Utf8PathBuf};
+use e2d_testkit::{
+    EtcdVersion, LogGate, Namespace, Network, Parts, S3Server, Scratch, copy, repository_path, run_command,
+};
 use std::process::Command;
 use std::sync::Arc;
 
@@ -16,6 +18,9 @@ pub struct Cluster {
 }
 
 impl Cluster {
+    /// The last release's image of e2d, once [`Self::add_last_release`] has imported it.
+    pub const RELEASED_IMAGE: &str = "localhost/e2d:released";
+
     /// Starts control plane nodes, whose Pods have neither DNS nor Services.
     pub fn start(size: u8) -> Result<Self> {
         let mut cluster = Self::without_nodes(size)?;
@@ -62,12 +67,40 @@ impl Cluster {
         let node = Machine::start_node("kubeadm", &self.network, number, &binaries()?)?;
 
         for product in products {
-            fs_err::copy(image(product)?, node.file(&format!("/root/{product}.oci.tar")))?;
+            fs_err::copy(
+                image(&Parts::e2d()?.with_file_name("packages"), product)?,
+                node.file(&format!("/root/{product}.oci.tar")),
+            )?;
         }
         run_command(Command::new("cp").arg("--recursive").arg(repository_path("deploy")).arg(node.file("/root")))?;
         node.write("/root/image.sh", IMPORT_IMAGE)?;
         node.write("/root/kubeadm.sh", include_str!("kubeadm.sh"))?;
         Ok(node)
+    }
+
+    /// Gives every node the last release's image, and its charts in `/root/released/deploy/helm`.
+    pub fn add_last_release(&self) -> Result<()> {
+        let release = Parts::locate()?.last_release()?;
+        for node in &self.nodes {
+            fs_err::create_dir_all(node.file("/root/released/deploy"))?;
+            copy(&release.join("helm"), &node.file("/root/released/deploy/helm"))?;
+            fs_err::copy(image(&release.join("packages"), "e2d")?, node.file("/root/released/e2d.oci.tar"))?;
+        }
+
+        // Both images have the same name until the version changes, so the present one is imported again.
+        let script = format!(
+            "ctr --namespace k8s.io images import released/e2d.oci.tar
+            name=$(sed -n 's/^image: //p' released/deploy/helm/e2d/values.yaml)
+            ctr --namespace k8s.io images tag $name {}
+            ctr --namespace k8s.io images import e2d.oci.tar",
+            Self::RELEASED_IMAGE
+        );
+        self.on_all(&script).map(drop)
+    }
+
+    /// Returns the name of the image under test, which is also both charts' default.
+    pub fn present_image(&self) -> Result<String> {
+        shell(&self.nodes[0], "sed -n 's/^image: //p' deploy/helm/e2d/values.yaml")
     }
 
     /// Returns the network namespace of the first node, from which Pods and Services are reachable.
@@ -140,8 +173,7 @@ fn binaries() -> Result<Vec<Utf8PathBuf>> {
     Ok(binaries)
 }
 
-fn image(product: &str) -> Result<Utf8PathBuf> {
-    let packages = Parts::e2d()?.with_file_name("packages");
+fn image(packages: &Utf8Path, product: &str) -> Result<Utf8PathBuf> {
     let sums = fs_err::read_to_string(packages.join("SHA256SUMS"))
         .context("build the packages: cargo xtask package --binaries target/debug")?;
 

@@ -7,31 +7,35 @@ use std::process::Command;
 
 const CHART: &str = "deploy/helm/e2d";
 
-/// The objects of a release named `shop`.
-struct Manifest(Vec<Value>);
+/// The objects of a release.
+pub(crate) struct Manifest(pub(crate) Vec<Value>);
 
 impl Manifest {
     fn render(values: &Value) -> Result<Self> {
+        Self::render_as("shop", "prod", values)
+    }
+
+    pub(crate) fn render_as(release: &str, namespace: &str, values: &Value) -> Result<Self> {
         let mut values = values.clone();
         values.as_object_mut().context("not an object")?.entry("snapshotUrl").or_insert("s3://bucket/etcd/".into());
         let file = tempfile::NamedTempFile::new()?;
         fs_err::write(file.path(), values.to_string())?;
 
         let mut helm = Command::new(Parts::locate()?.binary("helm")?);
-        helm.args(["template", "shop", "--namespace=prod", "--values"]).arg(file.path());
+        helm.args(["template", release, "--namespace", namespace, "--values"]).arg(file.path());
         let text = run_command(helm.arg(repository_path(CHART)))?;
         Ok(Self(serde_saphyr::from_multiple(&text)?))
     }
 
-    fn all(&self, kind: &str) -> Vec<&Value> {
+    pub(crate) fn all(&self, kind: &str) -> Vec<&Value> {
         self.0.iter().filter(|object| object["kind"] == kind).collect()
     }
 
-    fn pod(&self) -> &Value {
+    pub(crate) fn pod(&self) -> &Value {
         &self.all("StatefulSet")[0]["spec"]["template"]["spec"]
     }
 
-    fn variable(&self, name: &str) -> &Value {
+    pub(crate) fn variable(&self, name: &str) -> &Value {
         let mut variables = self.pod()["containers"][0]["env"].as_array().into_iter().flatten();
         variables.find(|variable| variable["name"] == name).map_or(&Value::Null, |variable| &variable["value"])
     }

@@ -3,7 +3,7 @@
 mod plugin;
 
 use anyhow::{Context, Result, bail, ensure};
-use e2d_testkit::{S3Server, blocks, wait_for, wait_for_text};
+use e2d_testkit::{Parts, S3Server, blocks, wait_for, wait_for_text};
 use e2d_tests_kube::Machine;
 use e2d_tests_kube::kubeadm::{Cluster, shell};
 use jiff::Timestamp;
@@ -25,7 +25,7 @@ const SHOP: &str = "kubectl --namespace shop get namespace/shop secret/database 
 fn one_kubeadm_node_undoes_a_delete_and_is_restored_by_the_runbook() -> Result<()> {
     let cluster = Cluster::start(1)?;
     let node = &cluster.nodes[0];
-    install_chart(&cluster)?;
+    install_chart(&cluster, "/root", &cluster.present_image()?)?;
     check_pod(node)?;
     let shop = create_shop(node)?;
 
@@ -54,11 +54,13 @@ fn one_kubeadm_node_undoes_a_delete_and_is_restored_by_the_runbook() -> Result<(
 }
 
 #[test]
-fn three_kubeadm_nodes_undo_a_delete_and_are_restored_by_the_runbook() -> Result<()> {
+fn three_kubeadm_nodes_upgrade_the_last_release_undo_a_delete_and_are_restored_by_the_runbook() -> Result<()> {
     let cluster = Cluster::start(3)?;
     let node = &cluster.nodes[0];
-    install_chart(&cluster)?;
+    cluster.add_last_release()?;
+    install_chart(&cluster, "/root/released", Cluster::RELEASED_IMAGE)?;
     let shop = create_shop(node)?;
+    upgrade_release(&cluster)?;
 
     delete_and_undo(&cluster)?;
     assert_eq!(shell(node, SHOP)?, shop);
@@ -104,7 +106,8 @@ fn wait_for_healthy_agents(cluster: &Cluster) -> Result<()> {
     Ok(())
 }
 
-fn install_chart(cluster: &Cluster) -> Result<()> {
+/// Installs the chart below `directory` with the guide's commands.
+fn install_chart(cluster: &Cluster, directory: &str, image: &str) -> Result<()> {
     let node = &cluster.nodes[0];
     let store = format!("STORE=s3://{}/prod/", S3Server::BUCKET);
     shell(node, &format!("{store}\n{}", block(GUIDE, "/dev/urandom")?))?;
@@ -119,10 +122,32 @@ fn install_chart(cluster: &Cluster) -> Result<()> {
     cluster.distribute("/etc/e2d/agent.env")?;
     cluster.distribute("/etc/e2d/backup.key")?;
 
-    let image = shell(node, "sed -n 's/^image: //p' deploy/helm/e2d-agent/values.yaml")?;
-    let endpoints = cluster.endpoints();
-    shell(node, &format!("{store} IMAGE={image} ENDPOINTS={endpoints}\n{}", block(GUIDE, "helm install")?))?;
+    let settings = format!("cd {directory}; {store} IMAGE={image} ENDPOINTS={}", cluster.endpoints());
+    let install = block(GUIDE, "helm install")?;
+    shell(node, &format!("{settings}\n{install}"))?;
     wait_for_healthy_agents(cluster)
+}
+
+/// Fails unless the present chart and image continue the epoch of the last release's agents.
+fn upgrade_release(cluster: &Cluster) -> Result<()> {
+    let node = &cluster.nodes[0];
+    let version = in_pod(node, "e2d --version")?;
+    ensure!(version.contains(Parts::LAST_RELEASE), "the release began with {version}");
+    write_and_back_up(node, "released")?;
+
+    let upgrade = format!(
+        "helm upgrade e2d-agent deploy/helm/e2d-agent --namespace kube-system --reuse-values --set image={}
+        kubectl --namespace kube-system rollout status daemonset/e2d-agent",
+        cluster.present_image()?
+    );
+    shell(node, &upgrade)?;
+    assert_eq!(in_pod(node, "e2d --version")?, shell(node, "e2d --version")?);
+
+    check_backups_continue(cluster, "upgraded")?;
+    for name in ["released", "upgraded"] {
+        shell(node, &format!("e2d keys get --epoch 1 /registry/configmaps/default/{name} >/dev/null"))?;
+    }
+    Ok(())
 }
 
 /// Checks that the Pod has no more than the guide says, and that this is enough for a drill and a renewal.

@@ -5,6 +5,7 @@ use super::{
     shell, wait_for_installed_binary,
 };
 use anyhow::{Context, Result, ensure};
+use camino::{Utf8Path, Utf8PathBuf};
 use e2d_etcd::client::{Client, MemberAddress};
 use e2d_testkit::{EtcdVersion, Pace, Parts, WriteHistory, Writer, check_no_loss, copy, wait_until, write_key};
 use e2d_tests_kube::Machine;
@@ -50,23 +51,34 @@ fn ensure_upgraded(machine: &Machine, package: &str) -> Result<()> {
 
 #[test]
 fn released_packages_upgrade_under_write_load_without_loss() -> Result<()> {
-    upgrade_under_write_load(&["e2d"], DEBIAN_PACKAGES)
+    upgrade_under_write_load("8f091764", &packages_of_8f091764()?, &["e2d"], DEBIAN_PACKAGES)
 }
 
 #[test]
 fn released_packages_upgrade_together_with_control_plane() -> Result<()> {
-    upgrade_under_write_load(&["e2d", "control-plane"], CONTROLLER_PACKAGES)
+    upgrade_under_write_load("8f091764", &packages_of_8f091764()?, &["e2d", "control-plane"], CONTROLLER_PACKAGES)
 }
 
-/// Installs these packages of release 8f091764, and upgrades them with a block of the guide.
-fn upgrade_under_write_load(packages: &[&str], block: &str) -> Result<()> {
-    let released = Parts::locate()?.etcd(EtcdVersion::DEFAULT)?.with_file_name("packages-8f091764").join("packages");
+#[test]
+fn the_last_release_upgrades_under_write_load_without_loss() -> Result<()> {
+    let released = Parts::locate()?.last_release()?.join("packages");
+    upgrade_under_write_load(Parts::LAST_RELEASE, &released, &["e2d", "control-plane"], CONTROLLER_PACKAGES)
+}
+
+fn packages_of_8f091764() -> Result<Utf8PathBuf> {
+    let packages = Parts::locate()?.etcd(EtcdVersion::DEFAULT)?.with_file_name("packages-8f091764").join("packages");
+    ensure!(packages.is_dir(), "{packages} is missing; build it: cargo xtask parts packages-8f091764");
+    Ok(packages)
+}
+
+/// Installs these packages of a release from the directory `released`, and upgrades them with a block of the guide.
+fn upgrade_under_write_load(commit: &str, released: &Utf8Path, packages: &[&str], block: &str) -> Result<()> {
     let machine = machine("deb-upgrade")?;
     let run = |script: &str| shell(&machine, script);
-    copy(&released, &machine.file("/root/released")).context("run: cargo xtask parts packages-8f091764")?;
+    copy(released, &machine.file("/root/released"))?;
 
     for name in packages {
-        run(&format!("apt-get install --yes ./released/{name}_*.deb; {name} --version | grep 8f091764"))?;
+        run(&format!("apt-get install --yes ./released/{name}_*.deb; {name} --version | grep {commit}"))?;
     }
     run(START_RELEASED_SERVICE)?;
     let before = processes(&machine)?;

@@ -66,15 +66,6 @@ pub(super) fn block(page: &'static str, text: &str) -> Result<&'static str> {
     blocks(page).into_iter().find(|block| block.contains(text)).with_context(|| format!("no block has {text:?}"))
 }
 
-/// Runs one step of a test, and prints how long it took.
-#[expect(clippy::print_stderr, reason = "the test's log shows its progress")]
-pub(super) fn step<T>(name: &str, run: impl FnOnce() -> Result<T>) -> Result<T> {
-    let start = Instant::now();
-    let result = run().with_context(|| name.to_owned());
-    eprintln!("{name}: {:.0?}", start.elapsed());
-    result
-}
-
 /// Checks an invariant throughout this time.
 pub(super) fn hold(duration: Duration, mut check: impl FnMut() -> Result<()>) -> Result<()> {
     let end = Instant::now() + duration;
@@ -117,6 +108,14 @@ impl<'a> Release<'a> {
     /// Installs the chart with the guide's command, and these further flags.
     pub(super) fn install(&self, flags: &str) -> Result<()> {
         self.run(&format!("{} {flags}", block(GUIDE, "helm install")?.trim_end())).map(drop)
+    }
+
+    /// Like [`Self::install`], with the chart and the image of the last release.
+    pub(super) fn install_last_release(&self, flags: &str) -> Result<()> {
+        self.cluster.add_last_release()?;
+
+        let install = block(GUIDE, "helm install")?.trim_end();
+        self.run(&format!("cd released; {install} --set image={} {flags}", Cluster::RELEASED_IMAGE)).map(drop)
     }
 
     pub(super) fn upgrade(&self, flags: &str) -> Result<String> {

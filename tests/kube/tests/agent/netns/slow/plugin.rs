@@ -23,7 +23,7 @@ const WRONG_APPLY: &str = "
 fn the_plugin_undoes_a_deleted_namespace_and_a_wrong_apply() -> Result<()> {
     let cluster = Cluster::start(1)?;
     let node = &cluster.nodes[0];
-    install_chart(&cluster)?;
+    install_chart(&cluster, "/root", &cluster.present_image()?)?;
     let shop = create_shop(node)?;
 
     shell(node, block(GUIDE, "install deploy/kubectl")?)?;

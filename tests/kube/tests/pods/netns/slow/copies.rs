@@ -1,9 +1,9 @@
 //! Two processes or releases that claim to be the same cluster.
 
 use crate::netns::load::Load;
-use crate::netns::release::{Release, TIMEOUT, apply, create_volume, hold, machine, start_cluster, step};
+use crate::netns::release::{Release, TIMEOUT, apply, create_volume, hold, machine, start_cluster};
 use anyhow::{Context, Result, ensure};
-use e2d_testkit::wait_for;
+use e2d_testkit::{step, wait_for};
 use e2d_tests_kube::kubeadm::shell;
 use serde_json::json;
 use std::ops::Range;

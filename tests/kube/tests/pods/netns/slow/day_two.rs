@@ -1,8 +1,8 @@
 //! Changes to a release: its size, its certificates, its password, and TLS.
 
-use crate::netns::release::{GUIDE, Release, TIMEOUT, block, start_cluster, step};
+use crate::netns::release::{GUIDE, Release, TIMEOUT, block, start_cluster};
 use anyhow::{Context, Result, bail, ensure};
-use e2d_testkit::{wait_for, wait_for_text};
+use e2d_testkit::{step, wait_for, wait_for_text};
 
 const FLAGS: &str = "--set auth.secret=root,metrics.enabled=true,dnsCacheSeconds=1";
 const AS_ROOT: &str = r#"sh -c 'ETCDCTL_USER=root:$(cat /etc/e2d/auth/password) etcdctl "$@"' etcdctl"#;

@@ -1,9 +1,10 @@
-//! Failures after which the cluster must recover without an operator.
+//! Failures after which the cluster must recover without an operator. The release begins as the last version, and is upgraded first.
 
 use crate::netns::load::{Load, SERVICE_FLAGS, SERVICE_IP};
 use crate::netns::patroni::Patroni;
-use crate::netns::release::{MEMBER_PODS, Release, TIMEOUT, start_cluster, step};
+use crate::netns::release::{MEMBER_PODS, Release, TIMEOUT, start_cluster};
 use anyhow::{Context, Result, ensure};
+use e2d_testkit::{Parts, step};
 use std::time::{Duration, Instant};
 
 /// Stops a worker's kubelet, so that no member restarts, and then kills the members.
@@ -13,6 +14,9 @@ const KILL_MEMBERS: &str = r#"[ -d /volumes ] || exit 0
         ctr -n k8s.io tasks kill --all --signal KILL $id &
     done
     wait"#;
+
+const CLAIM_UIDS: &str = "kubectl get pvc --output jsonpath={.items[*].metadata.uid}";
+const KEYS: &str = "kubectl get secret etcd-gossip etcd-ca --output jsonpath={.items[*].data}";
 
 /// The chart's default.
 const DNS_CACHE: Duration = Duration::from_secs(30);
@@ -24,7 +28,8 @@ struct Failure {
     replaced: usize,
 }
 
-const FAILURES: [Failure; 7] = [
+const FAILURES: [Failure; 8] = [
+    Failure { name: "the last release is upgraded", cause: upgrade_release, replaced: 0 },
     Failure { name: "one Pod is deleted", cause: |release| delete(release, "pod etcd-0"), replaced: 0 },
     Failure { name: "two Pods are deleted", cause: |release| delete(release, "pod etcd-1 etcd-2"), replaced: 0 },
     Failure { name: "all Pods are deleted", cause: |release| delete(release, MEMBER_PODS), replaced: 0 },
@@ -39,7 +44,7 @@ const FAILURES: [Failure; 7] = [
 fn members_heal_with_every_acknowledged_write_and_patroni_stays_usable() -> Result<()> {
     let cluster = step("kubeadm", start_cluster)?;
     let release = Release::prepare(&cluster, "shop")?;
-    release.install(SERVICE_FLAGS)?;
+    release.install_last_release(SERVICE_FLAGS)?;
     let mut members = step("install", || release.wait_healthy(3))?;
 
     let load = Load::start(&release, SERVICE_IP)?;
@@ -70,17 +75,39 @@ fn delete(release: &Release<'_>, objects: &str) -> Result<()> {
     release.run(&format!("kubectl delete {objects}")).map(drop)
 }
 
-/// Fails unless two members are ready throughout, and the members restart a DNS cache's lifetime apart.
+/// Fails unless the present chart and image take over the release's volumes and Secrets.
+fn upgrade_release(release: &Release<'_>) -> Result<()> {
+    let kept = || release.run(&format!("{CLAIM_UIDS}; {KEYS}"));
+    let before = kept()?;
+    let version = release.exec(0, "e2d --version")?;
+    ensure!(version.contains(Parts::LAST_RELEASE), "the release began with {version}");
+
+    roll_out(release, &release.cluster.present_image()?)?;
+    release.wait_healthy(3)?;
+
+    let expected = release.run("e2d --version")?;
+    for ordinal in 0..3 {
+        assert_eq!(release.exec(ordinal, "e2d --version")?, expected, "etcd-{ordinal}");
+    }
+    ensure!(kept()? == before, "a claim or a key was replaced");
+    Ok(())
+}
+
 fn upgrade_image(release: &Release<'_>) -> Result<()> {
     const NEXT: &str = "localhost/e2d:next";
     let current = &release.pod_fields(".spec.containers[0].image")?[0];
     release.cluster.on_all(&format!("ctr --namespace k8s.io images tag {current} {NEXT}"))?;
 
+    roll_out(release, NEXT)
+}
+
+/// Fails unless two members are ready throughout, and the members restart a DNS cache's lifetime apart.
+fn roll_out(release: &Release<'_>, image: &str) -> Result<()> {
     let started = Instant::now();
-    release.upgrade(&format!("--set image={NEXT}"))?;
+    release.upgrade(&format!("--set image={image}"))?;
 
     let deadline = started + TIMEOUT;
-    while release.pod_fields(".spec.containers[0].image")? != [NEXT; 3] {
+    while release.pod_fields(".spec.containers[0].image")? != [image; 3] {
         ensure!(release.ready_pods()? >= 2, "two members are down at once: {}", release.describe());
         ensure!(Instant::now() < deadline, "the upgrade is stuck: {}", release.describe());
         std::thread::sleep(Duration::from_secs(1));

@@ -1,8 +1,8 @@
 //! Executes the runbook on plain etcd that has the names, volumes, user and variables of Bitnami's chart.
 
-use crate::netns::release::{Release, TIMEOUT, block, start_cluster, step};
+use crate::netns::release::{Release, TIMEOUT, block, start_cluster};
 use anyhow::{Context, Result, ensure};
-use e2d_testkit::{repository_path, run_command, wait_for};
+use e2d_testkit::{repository_path, run_command, step, wait_for};
 use std::process::Command;
 
 const RUNBOOK: &str = include_str!("../../../../../../docs/runbooks/bitnami.md");
