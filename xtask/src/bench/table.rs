@@ -128,7 +128,7 @@ pub(super) const BENCHMARKS: &[Benchmark] = &[
     tests(
         "dead-worker",
         "a StatefulSet's outage when its worker dies",
-        "an_application_recovers_from_the_loss_of_a_worker",
+        "an_application_recovers_from_a_lost_worker_a_pause_and_a_restore",
     ),
     tests(
         "upgrade",
@@ -140,11 +140,7 @@ pub(super) const BENCHMARKS: &[Benchmark] = &[
         "an `up` without changes, with ten node groups",
         "up_keeps_the_autoscalers_sizes_in_ten_node_groups",
     ),
-    tests(
-        "large-cluster",
-        "the commands with 200 simulated workers",
-        "every_command_completes_with_200_workers_and_5000_pods",
-    ),
+    tests("large-cluster", "the commands with 200 simulated workers", "every_command_is_timed_with_20_and_200_workers"),
     tests("surge", "a roll in batches, and one at a time", "forty_workers_are_replaced_in_batches_and_one_at_a_time"),
     tests("verify", "`control-plane verify` in the test cloud", "verify_passes_cleans_up_and_names_faults"),
     Benchmark {

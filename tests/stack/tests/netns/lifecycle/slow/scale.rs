@@ -1,9 +1,9 @@
-//! Runs the commands on a real controller with hundreds of simulated workers, while AWS pages and throttles.
+//! Runs the commands on a real controller with many simulated workers, while AWS pages and throttles.
 //!
-//! The times are printed as benchmarks. Only the counts are asserted.
+//! The times are printed, and only the counts are asserted.
 
+mod benchmarks;
 mod kwok;
-mod surge;
 
 use super::Steps;
 use anyhow::{Context as _, Result, ensure};
@@ -14,17 +14,24 @@ use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
 const TIMEOUT: Duration = Duration::from_mins(15);
-const WORKERS: usize = 200;
+const MAX_WORKERS: usize = 200;
+/// How many items a page of AWS has.
+const PAGE_SIZE: usize = 50;
 const PODS_PER_WORKER: usize = 25;
 const PODS_PER_DEPLOYMENT: usize = 100;
 const SAMPLES: usize = 5;
 const INSPECTIONS: [&[&str]; 2] = [&["status", "--check"], &["doctor"]];
 
 #[test]
-fn every_command_completes_with_200_workers_and_5000_pods() -> Result<()> {
+fn every_command_completes_with_more_workers_than_fit_a_page() -> Result<()> {
+    run_every_command(8, PAGE_SIZE + 10)
+}
+
+/// Inspects the cluster with `few` workers too, for comparison.
+fn run_every_command(few: usize, workers: usize) -> Result<()> {
     with_cluster("scale", |steps| {
-        steps.run("status and doctor", inspections_make_no_aws_call_per_worker)?;
-        steps.run("roll", a_roll_evicts_each_pod_once)?;
+        steps.run("status and doctor", |account| inspections_make_no_aws_call_per_worker(account, [few, workers]))?;
+        steps.run("roll", |account| a_roll_evicts_each_pod_once(account, workers * PODS_PER_WORKER))?;
         steps.run("pause", |account| {
             account.succeed(&["pause", "--yes"])?;
             ensure!(account.cloud.running()?.is_empty(), "instances are still running");
@@ -32,8 +39,8 @@ fn every_command_completes_with_200_workers_and_5000_pods() -> Result<()> {
         })?;
         steps.run("resume", |account| {
             account.succeed(&["resume"])?;
-            wait_for_nodes(account, WORKERS)?;
-            wait_for_pods(account, WORKERS * PODS_PER_WORKER)
+            wait_for_nodes(account, workers)?;
+            wait_for_pods(account, workers * PODS_PER_WORKER)
         })?;
 
         let requests = steps.account.cloud.take_requests();
@@ -57,13 +64,13 @@ fn with_cluster(name: &str, test: impl FnOnce(&mut Steps<'_>) -> Result<()>) -> 
 }
 
 fn up(account: &Account) -> Result<()> {
-    let workers = json!({"name": "web", "min_size": 0, "max_size": WORKERS});
+    let workers = json!({"name": "web", "min_size": 0, "max_size": MAX_WORKERS});
     account.set_cluster_fields(&json!({"controller_count": 1, "node_groups": [workers]}))?;
     account.disable_addon_pods()?;
     account.succeed(&["up", "--yes"])?;
 
     account.cloud.configure(|conditions| {
-        conditions.page_size = Some(50);
+        conditions.page_size = Some(PAGE_SIZE);
         conditions.limits_rates = true;
     });
     account.cloud.simulate_group(&group(account)?)
@@ -125,9 +132,9 @@ fn poll(what: &str, check: impl Fn() -> Result<()>) -> Result<()> {
     wait_for(TIMEOUT, what, || check().inspect_err(|_| std::thread::sleep(Duration::from_secs(3))))
 }
 
-fn inspections_make_no_aws_call_per_worker(account: &Account) -> Result<()> {
+fn inspections_make_no_aws_call_per_worker(account: &Account, sizes: [usize; 2]) -> Result<()> {
     let mut calls = Vec::new();
-    for workers in [WORKERS / 10, WORKERS] {
+    for workers in sizes {
         scale_to(account, workers)?;
         deploy(account, workers * PODS_PER_WORKER)?;
 
@@ -167,8 +174,7 @@ fn roll(account: &Account, max_surge: &str) -> Result<()> {
     wait_for_nodes(account, old.len())
 }
 
-fn a_roll_evicts_each_pod_once(account: &Account) -> Result<()> {
-    let pods = WORKERS * PODS_PER_WORKER;
+fn a_roll_evicts_each_pod_once(account: &Account, pods: usize) -> Result<()> {
     roll(account, "25%")?;
     wait_for_pods(account, pods)?;
 

@@ -18,49 +18,32 @@ const READY: &str = r#".status.conditions[?(@.type=="Ready")].status"#;
 /// How long a worker stays cut off after Kubernetes has noticed: several rounds of the node controller.
 const PARTITION: Duration = Duration::from_secs(70);
 
+/// Each scenario ends with a check that the application works, so a failed step is not the fault of an earlier one.
 #[test]
-fn an_application_recovers_from_a_pause() -> Result<()> {
-    with_application("recovery-pause", |steps| {
-        let mut timer_calls = BTreeSet::new();
-        steps.run("pause and resume", |account| pause_and_resume(account, &mut timer_calls))?;
-        steps.run("the timers' policy", |account| timers::check_policy(account, timer_calls))?;
-        steps.run("the machines' roles", check_roles)
-    })
-}
-
-#[test]
-fn an_application_recovers_from_the_loss_of_a_worker() -> Result<()> {
-    with_application("recovery-worker", |steps| {
-        steps.run("cut-off worker", a_cut_off_worker_keeps_its_volume)?;
-        steps.run("dead worker", dead_worker)?;
-        steps.run("the machines' roles", check_roles)?;
-        steps.run("restore after the volume moved", restore_moves_the_volume_back)
-    })
-}
-
-#[test]
-fn an_application_recovers_from_down_and_from_a_restore() -> Result<()> {
-    with_application("recovery-restore", |steps| {
-        // The restore must keep these writes, and discard the later ones.
-        steps.run("write", |account| account.under_load(|| Ok(())).map(drop))?;
-        let snapshot = take_snapshot(steps.account)?;
-        let restore = ["restore", snapshot.as_str(), "--yes"];
-
-        steps.run("down and up", down_and_up)?;
-        steps.run("restore without permission", |account| restore_prints_the_denied_reboots(account, &restore))?;
-        steps.run("restore", |account| a_rerun_finishes_the_restore(account, &restore))
-    })
-}
-
-/// Creates a cluster, installs the application, and runs a scenario on it.
-fn with_application(test: &str, scenario: impl FnOnce(&mut Steps<'_>) -> Result<()>) -> Result<()> {
-    let account = Account::start_with_two_workers(test)?;
+fn an_application_recovers_from_a_lost_worker_a_pause_and_a_restore() -> Result<()> {
+    let account = Account::start_with_two_workers("recovery")?;
     println!("the account is in {}", account.path());
     let mut steps = Steps { account: &account, failed: Vec::new() };
     steps.run("up", |account| account.succeed(UP).map(drop))?;
     steps.run("install", shop::install)?;
 
-    scenario(&mut steps)?;
+    steps.run("cut-off worker", a_cut_off_worker_keeps_its_volume)?;
+    steps.run("dead worker", dead_worker)?;
+
+    let mut timer_calls = BTreeSet::new();
+    steps.run("pause and resume", |account| pause_and_resume(account, &mut timer_calls))?;
+    steps.run("the timers' policy", |account| timers::check_policy(account, timer_calls))?;
+    steps.run("the machines' roles", check_roles)?;
+
+    // The restore must keep the writes of the steps above, and discard the later ones.
+    let snapshot = take_snapshot(&account)?;
+    let restore = ["restore", snapshot.as_str(), "--yes"];
+    steps.run("down and up", down_and_up)?;
+    steps.run("restore without permission", |account| restore_prints_the_denied_reboots(account, &restore))?;
+    steps.run("restore", |account| a_rerun_finishes_the_restore(account, &restore))?;
+
+    // Last, because it leaves a third worker.
+    steps.run("restore after the volume moved", restore_moves_the_volume_back)?;
 
     ensure!(steps.failed.is_empty(), "failed steps: {:?}", steps.failed);
     account.finish()

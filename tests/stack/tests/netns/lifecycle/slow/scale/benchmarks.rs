@@ -1,7 +1,12 @@
-//! Times a roll in batches against one that replaces a worker at a time.
+//! Measurements for `cargo xtask bench`, which take too long for a suite.
 
-use super::{PODS_PER_DEPLOYMENT, deploy, roll, scale_to, with_cluster};
+use super::{PODS_PER_DEPLOYMENT, deploy, roll, run_every_command, scale_to, with_cluster};
 use anyhow::Result;
+
+#[test]
+fn every_command_is_timed_with_20_and_200_workers() -> Result<()> {
+    run_every_command(20, 200)
+}
 
 #[test]
 fn forty_workers_are_replaced_in_batches_and_one_at_a_time() -> Result<()> {
