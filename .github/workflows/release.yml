@@ -27,6 +27,8 @@ jobs:
   suites:
     needs: tag
     uses: ./.github/workflows/suites.yml
+    with:
+      resume: true
 
   # No cache, so that the artifacts contain nothing from other runs.
   package:
@@ -62,7 +64,7 @@ jobs:
         with:
           pattern: results-*
           merge-multiple: true
-          path: ~/.cache/e2d/results
+          path: tests/results
 
       # Compiles xtask before the token is in the environment.
       - run: cargo xtask parts gh skopeo

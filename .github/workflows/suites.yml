@@ -3,6 +3,11 @@ name: Suites
 
 on:
   workflow_call:
+    inputs:
+      resume:
+        description: Skips the suites whose result in tests/results still counts.
+        type: boolean
+        default: false
 
 permissions:
   contents: read
@@ -40,7 +45,6 @@ jobs:
           - serving
           - access
           - scale
-          - surge
           - services
           - addons
           - verify
@@ -49,8 +53,8 @@ jobs:
           - platforms
     uses: ./.github/workflows/xtask.yml
     with:
-      command: test --suite ${{ matrix.suite }}
+      command: test --suite ${{ matrix.suite }} ${{ inputs.resume && '--resume' || '' }}
       parts-cache: all
       cargo-cache: true
-      results: results-${{ matrix.suite }}
+      suite: ${{ matrix.suite }}
       minutes: 300

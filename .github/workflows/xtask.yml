@@ -20,8 +20,8 @@ on:
         description: Reuses the parts of earlier runs that have this cache name.
         type: string
         default: ""
-      results:
-        description: Uploads the results of the suites under this name.
+      suite:
+        description: Uploads the result of this suite.
         type: string
         default: ""
       artifact:
@@ -83,10 +83,11 @@ jobs:
       - if: inputs.cargo-cache
         uses: actions/cache@v5
         with:
-          key: cargo-${{ hashFiles('Cargo.*', 'rust-toolchain.toml') }}
+          key: cargo-${{ inputs.suite != '' && 'suites' || 'ci' }}-${{ hashFiles('Cargo.*', 'rust-toolchain.toml') }}
           path: |
             /usr/local/cargo/registry
             target/debug
+            ~/.cache/e2d/target-ci
 
       # xtask rebuilds the parts that are stale, so an older cache is still of use.
       - id: parts
@@ -108,7 +109,7 @@ jobs:
           GOTOOLCHAIN: auto
 
       # A key is never overwritten. So a suite, which has only its own parts, saves none, and a failure uses another key.
-      - if: ${{ !cancelled() && inputs.parts-cache != '' && inputs.results == '' && steps.parts.outputs.cache-hit != 'true' }}
+      - if: ${{ !cancelled() && inputs.parts-cache != '' && inputs.suite == '' && steps.parts.outputs.cache-hit != 'true' }}
         uses: actions/cache/save@v5
         with:
           key: ${{ steps.parts.outputs.cache-primary-key }}${{ job.status != 'success' && format('-{0}', github.run_id) || '' }}
@@ -116,12 +117,11 @@ jobs:
             ~/.cache/e2d/parts
             ~/.cache/e2d/tools
 
-      - if: ${{ !cancelled() && inputs.results != '' }}
+      - if: ${{ !cancelled() && inputs.suite != '' }}
         uses: actions/upload-artifact@v7
         with:
-          name: ${{ inputs.results }}
-          path: ~/.cache/e2d/results
-          include-hidden-files: true
+          name: results-${{ inputs.suite }}
+          path: tests/results/${{ inputs.suite }}.json
           overwrite: true
           retention-days: 14
 

@@ -4,15 +4,17 @@
 //! dev-dependencies), selects different ones and compiles the AWS SDKs a second time.
 
 use crate::program::{self, cargo};
-use crate::workspace::is_ci;
+use crate::workspace::{Workspace, is_ci};
 use anyhow::Result;
 
 /// A small integration test. Building it activates the features of all dev-dependencies.
 const SMALL_TEST: &str = "processes";
 
 /// Builds all tests and the binaries that they run.
-pub(crate) fn tests() -> Result<()> {
-    compile(&["--quiet", "--workspace", "--tests"])
+pub(crate) fn tests(workspace: &Workspace) -> Result<()> {
+    program::run(
+        workspace.cargo().args(["build", "--quiet", "--workspace", "--tests"]).args(is_ci().then_some("--locked")),
+    )
 }
 
 /// Builds binaries into `target/debug`, sharing all dependencies with the tests.

@@ -35,7 +35,7 @@ pub(crate) fn run(workspace: &Workspace) -> ExitCode {
             Ok(Tally { passed: 0, failed: failed.len() as u64 })
         });
         step("build", &mut || {
-            build::tests()?;
+            build::tests(workspace)?;
             Ok(Tally::default())
         });
     });

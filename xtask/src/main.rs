@@ -10,6 +10,7 @@ mod bench;
 mod book;
 mod build;
 mod check;
+mod checkout;
 mod ci;
 mod conformance;
 mod e2e;
@@ -76,8 +77,8 @@ enum Task {
     Release(release::Options),
     /// Runs the default tier of tests, or named suites, and reports what it left out.
     Test(test::Options),
-    /// Shows which suites have passed on which build.
-    Suites(suites::report::Options),
+    /// Shows which suites have passed, which are carried from an earlier commit, and which have to run.
+    Suites,
     /// Runs linters and other static checks.
     Check,
     /// Checks the Rust dependencies for security advisories; downloads the database.
@@ -148,7 +149,7 @@ fn run(task: Task) -> Result<ExitCode> {
         Task::Package(options) => package::run(&workspace, &options),
         Task::Release(options) => release::run(&workspace, &options),
         Task::Test(options) => test::run(&workspace, &options),
-        Task::Suites(options) => suites::report::run(&workspace, &options),
+        Task::Suites => suites::report::run(&workspace.root),
         Task::Check => check::run(&workspace),
         Task::Advisories => advisories::run(&workspace),
         Task::Fix => fix::run(&workspace),

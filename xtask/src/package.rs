@@ -23,6 +23,8 @@ use elf::Elf;
 use stage::{ETCD_PACKAGE, NOTICES, Staged, StagedEtcd};
 use std::process::ExitCode;
 
+pub(crate) use compile::{BINARIES, release as compile_release};
+
 /// A release has an image of e2d for each, because a restore drill needs etcd of the cluster's minor version.
 /// 3.4 has no etcdutl, and no Go module in `tests/parts`.
 pub(crate) const IMAGE_MINORS: [EtcdVersion; 3] = [EtcdVersion::V3_5, EtcdVersion::V3_6, EtcdVersion::V3_7];
@@ -122,7 +124,7 @@ fn build(workspace: &Workspace, options: &Options, phases: &mut Phases) -> Resul
     let arch = options.arch.unwrap_or(Arch::HOST);
     install_tools(workspace, arch, &scope, phases)?;
 
-    let names: &[&str] = if scope.has_control_plane { &["e2d", "control-plane"] } else { &["e2d"] };
+    let names: &[&str] = if scope.has_control_plane { &BINARIES } else { &["e2d"] };
     let binaries =
         phases.run(&format!("compile {}", names.join(" and ")), || compile::release(workspace, arch, names))?;
     package(workspace, arch, &scope, &binaries, &workspace.target.join("release/packages"), phases)

@@ -75,6 +75,8 @@ pub(crate) enum Part {
     ReleasedE2d,
     #[value(name = "packages-8f091764")]
     ReleasedPackages,
+    #[value(name = "release-4c4a6602")]
+    LastRelease,
     #[value(alias = "kubernetes-1.37")]
     Kubernetes,
     KubernetesPrebuilt,
@@ -188,15 +190,7 @@ pub(crate) fn ensure(workspace: &Workspace, parts: &[Part]) -> Result<Vec<Instal
 
 /// Installs one part if it is missing.
 pub(crate) fn install(workspace: &Workspace, part: Part) -> Result<Installed> {
-    let built = |name: &str, package: &str, usage: &'static str| {
-        let path = golang::build(workspace, name, &[(name, package)])?.join(name);
-        Ok(Installed {
-            name: name.into(),
-            version: parse_version(&read_go_build_info(&path)?),
-            path: path.into(),
-            usage,
-        })
-    };
+    let built = |name, package, usage| install_go_program(workspace, name, package, usage);
     match part {
         Part::Protoc => {
             debian::install("protoc", has_well_known_types, &["protobuf-compiler", "libprotobuf-dev"])?;
@@ -254,6 +248,7 @@ pub(crate) fn install(workspace: &Workspace, part: Part) -> Result<Installed> {
         }
         Part::ReleasedE2d => install(workspace, Part::Protoc).and_then(|_| released::install(workspace)),
         Part::ReleasedPackages => install(workspace, Part::Protoc).and_then(|_| released::install_packages(workspace)),
+        Part::LastRelease => released::install_last(workspace),
         Part::Conformance => kubernetes::install_conformance(workspace),
         Part::Machine => machine::install(workspace),
         Part::Vm => vm::install(workspace),
@@ -288,6 +283,12 @@ pub(crate) fn install(workspace: &Workspace, part: Part) -> Result<Installed> {
         Part::Syft => packaging::install_syft(workspace),
         Part::QemuUser => packaging::install_qemu_user(),
     }
+}
+
+fn install_go_program(workspace: &Workspace, name: &str, package: &str, usage: &'static str) -> Result<Installed> {
+    let path = golang::build(workspace, name, &[(name, package)])?.join(name);
+    let version = parse_version(&read_go_build_info(&path)?);
+    Ok(Installed { name: name.into(), version, path: path.into(), usage })
 }
 
 fn packaged(binary: &str, package: &str, version_flag: &str, usage: &'static str) -> Result<Installed> {

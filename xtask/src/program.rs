@@ -2,7 +2,7 @@
 
 use crate::out;
 use anyhow::{Context, Result, bail};
-use camino::Utf8PathBuf;
+use camino::{Utf8Path, Utf8PathBuf};
 use std::io::{BufRead, BufReader, Read, Write};
 use std::process::{Command, Stdio};
 
@@ -12,6 +12,22 @@ const MAX_SHOWN_ARGUMENT: usize = 500;
 /// Returns a command for the cargo that started xtask.
 pub(crate) fn cargo() -> Command {
     Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()))
+}
+
+/// The variable by which git also finds the objects of another repository.
+pub(crate) const GIT_OBJECTS: &str = "GIT_ALTERNATE_OBJECT_DIRECTORIES";
+
+pub(crate) fn git(directory: &Utf8Path, arguments: &[&str]) -> Command {
+    let mut git = Command::new("git");
+    git.current_dir(directory).args(arguments);
+    leave_git_hook(&mut git);
+    git
+}
+
+/// Returns a repository's value for [`GIT_OBJECTS`].
+pub(crate) fn git_objects(repository: &Utf8Path) -> Result<String> {
+    let path = read(&mut git(repository, &["rev-parse", "--path-format=absolute", "--git-path", "objects"]))?;
+    Ok(path.trim().into())
 }
 
 /// Removes the variables that git sets for a hook. They would direct each git command to the hook's repository.

@@ -12,7 +12,7 @@ mod plugin;
 
 use crate::out;
 use crate::program::read;
-use crate::suites::report::ensure_all_passed;
+use crate::suites::report::ensure_all_count;
 use crate::workspace::Workspace;
 use anyhow::{Context, Result, bail, ensure};
 use artifacts::Artifacts;
@@ -29,7 +29,7 @@ pub(crate) struct Options {
     /// Only checks the tag and the changelog, and prints the release notes. The tag need not exist yet.
     #[arg(long, conflicts_with_all = ["check", "dry_run"])]
     notes: bool,
-    /// Also checks that every suite has passed on the commit's build.
+    /// Also checks that the gate has passed on the commit's build, and that every other suite's pass still counts.
     #[arg(long, conflicts_with = "dry_run")]
     check: bool,
     /// Also verifies the artifacts and lists what would be published, without using the network.
@@ -60,7 +60,7 @@ pub(crate) fn run(workspace: &Workspace, options: &Options) -> Result<ExitCode> 
     } else {
         read(Command::new("git").args(["show", "HEAD:CHANGELOG.md"]).current_dir(&workspace.root))?
     };
-    let suites = if options.notes { Ok(()) } else { ensure_all_passed(workspace) };
+    let suites = if options.notes { Ok(()) } else { ensure_all_count(&workspace.root) };
     let notes = match (notes::for_tag(tag, version, &changelog), suites) {
         (Ok(notes), Ok(())) => notes,
         (Err(error), Ok(())) | (Ok(_), Err(error)) => return Err(error),

@@ -20,7 +20,7 @@ use listing::Listing;
 use std::process::ExitCode;
 
 pub(crate) use host::Baseline;
-pub(crate) use runner::Runner;
+pub(crate) use runner::{FROZEN_BINARIES, Runner};
 pub(crate) use selection::Selection;
 
 /// The versions of etcd and Kubernetes that a run uses.
@@ -41,18 +41,17 @@ impl Versions {
 
 #[derive(clap::Args, Default)]
 pub(crate) struct Options {
-    /// Runs these suites on a frozen build, and records their results.
+    /// Runs these suites on the release binaries, and records their results in tests/results.
     #[arg(long, value_name = "NAME", value_delimiter = ',', group = "suites", conflicts_with = "select")]
     #[arg(value_parser = PossibleValuesParser::new(Suite::all().map(|suite| suite.name)))]
     suite: Vec<String>,
+    /// Runs the suites that must pass on the build of a release.
+    #[arg(long, group = "suites", conflicts_with = "select")]
+    gate: bool,
     /// Runs every suite but kernel and platforms. With a selection, only uses the suites' versions of etcd and Kubernetes.
     #[arg(long, group = "suites")]
     all: bool,
-    /// Runs the suites on this frozen build, instead of on the working tree's.
-    #[arg(long, value_name = "ID", requires = "suites", conflicts_with = "select")]
-    #[arg(value_parser = suites::parse_build_id)]
-    build: Option<String>,
-    /// Runs only the suites' tests that have no result on the build yet. Tests that have failed still count as failed.
+    /// Skips the suites that are carried, and the tests that have a result on this build. A failure stays a failure.
     #[arg(long, requires = "suites", conflicts_with = "select")]
     resume: bool,
     /// Arguments for cargo-nextest, which select from all tests: `cargo xtask test -- -p e2d-core quorum`.
@@ -77,7 +76,7 @@ impl SuiteOptions {
 pub(crate) fn run(workspace: &Workspace, options: &Options) -> Result<ExitCode> {
     let tally = if !options.select.is_empty() {
         run_selection(workspace, options)?
-    } else if options.all || !options.suite.is_empty() {
+    } else if options.all || options.gate || !options.suite.is_empty() {
         run_suites(workspace, options)?
     } else {
         default_tier(workspace)?
@@ -88,14 +87,15 @@ pub(crate) fn run(workspace: &Workspace, options: &Options) -> Result<ExitCode> 
 }
 
 fn run_suites(workspace: &Workspace, options: &Options) -> Result<Tally> {
-    let suites = if options.all {
+    let suites: Vec<&Suite> = if options.all {
         Suite::all().filter(|suite| !suite.is_on_request()).collect()
+    } else if options.gate {
+        Suite::all().filter(|suite| suite.is_in_gate()).collect()
     } else {
         options.suite.iter().map(|name| Suite::named(name)).collect::<Result<_>>()?
     };
 
-    let tally =
-        suites::run(workspace, &suites::Request { suites, build: options.build.as_deref(), resume: options.resume })?;
+    let tally = suites::run(workspace, &suites, options.resume)?;
     if options.all {
         out::note("not run: `cargo xtask kernel` and `cargo xtask platforms`, which a release also needs");
     }
@@ -120,7 +120,7 @@ fn run_selection(workspace: &Workspace, options: &Options) -> Result<Tally> {
 /// Runs the default tier with the doctests, and checks that every test is in a suite.
 pub(crate) fn default_tier(workspace: &Workspace) -> Result<Tally> {
     parts::ensure(workspace, &[Part::Protoc])?;
-    build::tests()?;
+    build::tests(workspace)?;
     let mut tally = runner::count(cargo().args(["test", "--quiet", "--workspace", "--doc"]), |_| {})?;
 
     let runner = Runner::working_tree(workspace);

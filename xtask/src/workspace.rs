@@ -17,6 +17,8 @@ pub(crate) struct Workspace {
     pub(crate) cache: Utf8PathBuf,
     /// The packages of this workspace, without their dependencies.
     pub(crate) packages: Vec<Package>,
+    /// Environment variables of the commands that build it.
+    pub(crate) variables: Vec<(&'static str, String)>,
 }
 
 /// A package in the output of `cargo metadata`.
@@ -53,9 +55,9 @@ impl Workspace {
         Self::read(cargo().current_dir(manifest_dir))
     }
 
-    /// Reads a frozen build, which always has its own target directory.
-    pub(crate) fn frozen_at(root: &Utf8Path) -> Result<Self> {
-        Self::read(cargo().current_dir(root).env("CARGO_TARGET_DIR", root.join("target")))
+    /// Reads another copy of the sources, which has its own target directory.
+    pub(crate) fn at(root: &Utf8Path, target: &Utf8Path) -> Result<Self> {
+        Self::read(cargo().current_dir(root).env("CARGO_TARGET_DIR", target))
     }
 
     fn read(cargo: &mut Command) -> Result<Self> {
@@ -66,7 +68,18 @@ impl Workspace {
             target: metadata.target_directory,
             cache: cache_dir(|name| std::env::var(name).ok())?,
             packages: metadata.packages,
+            variables: Vec::new(),
         })
+    }
+
+    /// Makes a command run in this workspace, and build into its target directory.
+    pub(crate) fn enter(&self, mut command: Command) -> Command {
+        command.current_dir(&self.root).env("CARGO_TARGET_DIR", &self.target).envs(self.variables.iter().cloned());
+        command
+    }
+
+    pub(crate) fn cargo(&self) -> Command {
+        self.enter(cargo())
     }
 
     /// Returns the directory of the installed parts.

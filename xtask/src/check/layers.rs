@@ -148,6 +148,7 @@ mod tests {
             path: path.map(Into::into),
         };
         let workspace = Workspace {
+            variables: Vec::new(),
             root: "/r".into(),
             target: "/t".into(),
             cache: "/c".into(),

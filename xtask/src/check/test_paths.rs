@@ -4,7 +4,7 @@ use super::Finding;
 use super::tree::Tree;
 
 const MACROS: [&str; 2] = [r#"env!("CARGO_MANIFEST_DIR")"#, r#"env!("CARGO_BIN_EXE_"#];
-const ADVICE: &str = "use a relative path, `e2d_testkit::repository_path` or `e2d_testkit::built_binary`";
+const ADVICE: &str = "use a relative path, `e2d_testkit::repository_path` or `e2d_testkit::binary_under_test`";
 /// The macro that runs at compile time, the test kit's fallback, and this file.
 const EXEMPT: [&str; 3] = ["e2d/commit/src/lib.rs", "tests/testkit/src/paths.rs", file!()];
 

@@ -3,7 +3,10 @@
 use super::golang::build_if_stale;
 use super::lock::Lock;
 use super::{Installed, parse_version};
-use crate::program::{self, read, run};
+use crate::arch::Arch;
+use crate::checkout::Checkout;
+use crate::package::{BINARIES, compile_release};
+use crate::program::{self, git, read, run};
 use crate::workspace::Workspace;
 use anyhow::{Context, Result};
 use camino::Utf8Path;
@@ -15,6 +18,9 @@ const COMMIT: &str = "2bf9cee6cef221e1a03e65f6f1ea8741ced1544c";
 
 const PACKAGES_NAME: &str = "packages-8f091764";
 const PACKAGES_COMMIT: &str = "8f091764c769f317b93bac039c497f0a72a26417";
+
+const LAST_NAME: &str = "release-4c4a6602";
+const LAST_COMMIT: &str = "4c4a6602f17ee9f12afb86213bcb956f9ca2f32c";
 
 /// Builds the binary unless it is cached. Only a build needs the history.
 pub(super) fn install(workspace: &Workspace) -> Result<Installed> {
@@ -63,16 +69,43 @@ pub(super) fn install_packages(workspace: &Workspace) -> Result<Installed> {
     Ok(Installed { name: PACKAGES_NAME.into(), version: "0.2.0".into(), path: packages.into(), usage })
 }
 
+/// Builds release 0.4.0 as it ships: `e2d` and `control-plane`, their `packages`, and the charts in `helm`.
+pub(super) fn install_last(workspace: &Workspace) -> Result<Installed> {
+    let directory = workspace.parts().join(LAST_NAME);
+    let _lock = Lock::acquire(&directory)?;
+
+    build_if_stale(&directory, LAST_COMMIT, || {
+        ensure_history(&workspace.root, LAST_NAME, LAST_COMMIT)?;
+        let checkout = Checkout::of(workspace, LAST_COMMIT, LAST_COMMIT)?;
+
+        let built = compile_release(&checkout.workspace, Arch::HOST, &BINARIES)?;
+        for name in BINARIES {
+            fs_err::copy(built.join(name), directory.join(name))?;
+        }
+
+        run(Command::new("cp").arg("--recursive").arg(checkout.workspace.root.join("deploy/helm")).arg(&directory))?;
+        run(checkout.workspace.cargo().args(["xtask", "package", "--binaries", directory.as_str()]))
+    })?;
+
+    let usage = "installed by tests, which upgrade it";
+    Ok(Installed { name: LAST_NAME.into(), version: "0.4.0".into(), path: directory.into(), usage })
+}
+
 fn export(repository: &Utf8Path, part: &str, commit: &str, into: &Path) -> Result<()> {
+    ensure_history(repository, part, commit)?;
+
     let archive = into.join("source.tar");
-    let mut git = Command::new("git");
-    read(git.current_dir(repository).args(["archive", "--output"]).arg(&archive).arg(commit)).with_context(|| {
+    read(git(repository, &["archive", "--output"]).arg(&archive).arg(commit))?;
+    run(Command::new("tar").current_dir(into).arg("-xf").arg(&archive))
+}
+
+fn ensure_history(repository: &Utf8Path, part: &str, commit: &str) -> Result<()> {
+    read(&mut git(repository, &["cat-file", "-e", commit])).map(drop).with_context(|| {
         format!(
             "cannot read commit {commit} in {repository}; run `git fetch --unshallow` in your checkout, and \
              then `cargo xtask parts {part}`"
         )
-    })?;
-    run(Command::new("tar").current_dir(into).arg("-xf").arg(&archive))
+    })
 }
 
 #[cfg(test)]

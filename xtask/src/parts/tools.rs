@@ -67,7 +67,7 @@ pub(super) const ABOUT: Tool = Tool {
 
 /// The installed `cargo-nextest`.
 pub(crate) fn nextest(workspace: &Workspace) -> Command {
-    let mut command = Command::new(path(workspace, &NEXTEST));
+    let mut command = workspace.enter(Command::new(path(workspace, &NEXTEST)));
     command.arg("nextest");
     command
 }

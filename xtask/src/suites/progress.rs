@@ -4,10 +4,11 @@
 
 use crate::tally::without_colour;
 use anyhow::{Context, Result};
-use camino::Utf8Path;
+use camino::{Utf8Path, Utf8PathBuf};
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::Write;
+use std::time::Instant;
 
 /// nextest right-aligns a status in this many columns. A test's own output is indented otherwise.
 const STATUS_WIDTH: usize = 12;
@@ -15,11 +16,20 @@ const STATUS_WIDTH: usize = 12;
 /// A nextest binary ID and a test name.
 type Test = (String, String);
 
+struct Outcome {
+    has_passed: bool,
+    seconds: f64,
+}
+
 pub(super) struct Progress {
-    /// The log, which is locked while the suite runs.
+    /// The log, which is locked while the suite runs. Each line has the suite's seconds so far, and nextest's result.
     file: File,
-    /// Whether each finished test passed.
-    results: BTreeMap<Test, bool>,
+    /// Tests append `TEST: STEP`, a tab and the step's seconds to this file.
+    pub(super) steps_file: Utf8PathBuf,
+    results: BTreeMap<Test, Outcome>,
+    /// The seconds of the interrupted runs that this one continues.
+    earlier_seconds: u64,
+    started: Option<Instant>,
     /// Whether nextest has received a signal. The tests that it then kills have not failed.
     is_interrupted: bool,
 }
@@ -36,45 +46,65 @@ impl Progress {
         text.truncate(text.rfind('\n').map_or(0, |end| end + 1));
         file.set_len(text.len() as u64)?;
 
-        Ok(Self { file, results: text.lines().filter_map(parse_result).collect(), is_interrupted: false })
+        let entries: Vec<(&str, &str)> = text.lines().filter_map(|line| line.split_once(' ')).collect();
+        Ok(Self {
+            file,
+            steps_file: path.with_extension("steps"),
+            results: entries.iter().filter_map(|(_, line)| parse_result(line)).collect(),
+            earlier_seconds: entries.last().and_then(|(seconds, _)| seconds.parse().ok()).unwrap_or(0),
+            started: None,
+            is_interrupted: false,
+        })
     }
 
     pub(super) fn clear(&mut self) -> Result<()> {
         self.results.clear();
+        self.earlier_seconds = 0;
+        fs_err::write(&self.steps_file, "")?;
         Ok(self.file.set_len(0)?)
     }
 
-    /// Logs a line of nextest's output if it is the first result of one of the `selected` tests, and returns whether
-    /// it was.
+    /// Logs a line of nextest's output if it is the first result of a `selected` test. Returns whether that test failed.
     pub(super) fn observe(&mut self, line: &str, selected: &[(&str, &str)]) -> Result<bool> {
+        self.started.get_or_insert_with(Instant::now);
+
         let line = without_colour(line);
         let is_status = line.find(" [") == Some(STATUS_WIDTH);
         let line = line.trim();
         self.is_interrupted |= line.starts_with("Cancelling due to") && !line.contains("failure");
 
-        let Some((test, passed)) = parse_result(line).filter(|_| is_status) else { return Ok(false) };
+        let Some((test, outcome)) = parse_result(line).filter(|_| is_status) else { return Ok(false) };
         let is_new = selected.contains(&(&test.0, &test.1)) && !self.results.contains_key(&test);
-        let was_killed = self.is_interrupted && !passed;
-        if !is_new || was_killed {
+        let has_failed = !outcome.has_passed;
+        if !is_new || (has_failed && self.is_interrupted) {
             return Ok(false);
         }
 
-        self.file.write_all(format!("{line}\n").as_bytes())?;
-        self.results.insert(test, passed);
-        Ok(true)
+        self.results.insert(test, outcome);
+        self.file.write_all(format!("{} {line}\n", self.elapsed()).as_bytes())?;
+        Ok(has_failed)
     }
 
-    pub(super) fn is_interrupted(&self) -> bool {
-        self.is_interrupted
+    pub(super) fn elapsed(&self) -> u64 {
+        self.earlier_seconds + self.started.map_or(0, |started| started.elapsed().as_secs())
     }
 
     pub(super) fn passed(&self) -> u64 {
-        self.results.values().filter(|passed| **passed).count() as u64
+        self.results.values().filter(|outcome| outcome.has_passed).count() as u64
     }
 
     pub(super) fn failures(&self) -> Vec<String> {
-        let failed = self.results.iter().filter(|(_, passed)| !**passed);
+        let failed = self.results.iter().filter(|(_, outcome)| !outcome.has_passed);
         failed.map(|((binary, name), _)| format!("{binary} {name}")).collect()
+    }
+
+    /// Returns the seconds of each finished test and step.
+    pub(super) fn times(&self) -> BTreeMap<String, f64> {
+        let tests = self.results.iter().map(|((binary, name), outcome)| (format!("{binary} {name}"), outcome.seconds));
+
+        let steps = fs_err::read_to_string(&self.steps_file).unwrap_or_default();
+        let steps = steps.lines().filter_map(|line| line.split_once('\t'));
+        tests.chain(steps.filter_map(|(step, seconds)| Some((step.into(), seconds.parse().ok()?)))).collect()
     }
 
     /// Returns nextest filters whose union is the unfinished tests. A single one would exceed Linux's limit on the
@@ -97,19 +127,20 @@ impl Progress {
 }
 
 /// Parses a line such as `PASS [   0.010s] ( 1/20) e2d-core quorum::tests::majority`.
-fn parse_result(line: &str) -> Option<(Test, bool)> {
+fn parse_result(line: &str) -> Option<(Test, Outcome)> {
     let (status, rest) = line.split_once(" [")?;
-    let passed = match status {
+    let has_passed = match status {
         "PASS" | "LEAK" => true,
         "TIMEOUT" => false,
         _ if status.contains("FAIL") || status.starts_with("SIG") || status.starts_with("ABORT") => false,
         _ => return None,
     };
 
+    let (seconds, rest) = rest.split_once("s]")?;
     let mut words = rest.split_whitespace().rev();
     let name = words.next()?;
     let binary = words.next()?;
-    Some(((binary.to_owned(), name.to_owned()), passed))
+    Some(((binary.to_owned(), name.to_owned()), Outcome { has_passed, seconds: seconds.trim().parse().ok()? }))
 }
 
 #[cfg(test)]
@@ -137,7 +168,8 @@ mod tests {
         for line in output {
             first.observe(line, &selected).unwrap();
         }
-        first.file.write_all(b"PASS [ 1.0s] b::c kil").unwrap();
+        first.file.write_all(b"200 PASS [ 1.0s] b::c kil").unwrap();
+        fs_err::write(&first.steps_file, "a bad: boot\t0.5\n").unwrap();
         drop(first);
 
         let mut second = Progress::open(&path).unwrap();
@@ -155,6 +187,9 @@ mod tests {
         drop(second);
         let mut third = Progress::open(&path).unwrap();
         assert_eq!(third.passed(), 2);
+        let times =
+            [("a bad", 0.02), ("a bad: boot", 0.5), ("a m::good", 0.01), ("b::c hangs", 180.0), ("b::c killed", 1.0)];
+        assert_eq!(third.times(), times.map(|(name, seconds)| (name.to_owned(), seconds)).into());
 
         third.clear().unwrap();
         assert_eq!(fs_err::read_to_string(&path).unwrap(), "");

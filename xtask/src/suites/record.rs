@@ -1,145 +1,129 @@
-//! The result of a suite on a build.
+//! The latest pass or failure of a suite, which the repository holds as `tests/results/SUITE.json`.
 
 use super::progress::Progress;
-use crate::test::Baseline;
+use super::sources::Sources;
+use super::table::Suite;
+use anyhow::{Context, Result};
+use camino::{Utf8Path, Utf8PathBuf};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
-use std::fmt;
-use std::time::{SystemTime, UNIX_EPOCH};
+use std::collections::{BTreeMap, BTreeSet};
 
-#[derive(Debug, Default, Deserialize, Serialize)]
+pub(super) const RESULTS: &str = "tests/results";
+
+#[derive(Deserialize, Serialize)]
 pub(super) struct Record {
-    /// The commit that the build was frozen at. Other commits can have the same build.
     pub(super) commit: String,
-    /// The CPU model and the number of cores, on which `seconds` depends.
-    #[serde(default)]
-    pub(super) cpu: String,
-    /// When the run began, in milliseconds since 1970. It orders the runs of different machines.
-    #[serde(default)]
-    pub(super) started_at: u128,
-    /// How many tests the suite has.
+    /// The hashes of all sources, and of those that the suite covers.
+    pub(super) build: String,
+    area: String,
+    /// The CPU model and the number of cores, on which the times depend.
+    cpu: String,
     pub(super) tests: u64,
     pub(super) passed: u64,
     /// Each failed test, and anything else that failed the run.
     pub(super) failures: BTreeSet<String>,
-    /// The tests that lack a prerequisite, and why. A resumed run can make up for them.
-    pub(super) left_out: Vec<String>,
-    /// The etcd versions that tests have run without, and why. Only a new run can make up for them.
-    pub(super) missing_versions: BTreeSet<String>,
     /// The failures of earlier runs on the same build. A flaky test stays visible after a rerun has passed.
     pub(super) earlier_failures: BTreeSet<String>,
     /// How long the tests ran, without building and installing.
     pub(super) seconds: u64,
-    /// Whether the run has ended by itself.
-    pub(super) is_finished: bool,
-    /// Kept until the host is found unchanged, so that a later run does not take a changed sysctl for the original.
-    pub(super) baseline: Option<Baseline>,
+    /// The seconds of each test, and of each step as `TEST: STEP`.
+    times: BTreeMap<String, f64>,
 }
 
 impl Record {
-    /// Returns the record that a new run on the same build starts with. It counts as later than this one, even if
-    /// another machine's clock is ahead.
-    pub(super) fn for_rerun(self, now: SystemTime) -> Self {
-        let now = now.duration_since(UNIX_EPOCH).unwrap_or_default().as_millis();
-        Self {
-            started_at: now.max(self.started_at + 1),
-            earlier_failures: &self.earlier_failures | &self.failures,
-            baseline: self.baseline,
-            ..Self::default()
-        }
-    }
+    pub(super) fn begin(suite: &Suite, sources: &Sources, tests: usize, earlier: Option<Self>) -> Result<Self> {
+        let same_build = earlier.filter(|earlier| earlier.build == sources.build);
 
-    /// Adds the failures of another run on the same build, so that a pass on one machine hides no failure on another.
-    pub(super) fn with_failures_of(mut self, other: &Self) -> Self {
-        let other_failures = &other.failures | &other.earlier_failures;
-        self.earlier_failures.extend(&other_failures - &self.failures);
-        self
+        Ok(Self {
+            commit: sources.commit.clone(),
+            build: sources.build.clone(),
+            area: sources.area(suite)?,
+            cpu: describe_cpu()?,
+            tests: tests as u64,
+            passed: 0,
+            failures: BTreeSet::new(),
+            earlier_failures: same_build.map(|run| &run.failures | &run.earlier_failures).unwrap_or_default(),
+            seconds: 0,
+            times: BTreeMap::new(),
+        })
     }
 
     pub(super) fn follow(&mut self, progress: &Progress) {
         self.passed = progress.passed();
         self.failures.extend(progress.failures());
+        self.seconds = progress.elapsed();
+        self.times = progress.times();
+    }
+
+    pub(super) fn read(repository: &Utf8Path, suite: &Suite) -> Result<Option<Self>> {
+        let path = path(repository, suite);
+        if !path.exists() {
+            return Ok(None);
+        }
+
+        let json = fs_err::read(&path)?;
+        serde_json::from_slice(&json).with_context(|| format!("{path} is damaged; delete it, and run the suite again"))
+    }
+
+    pub(super) fn write(&self, repository: &Utf8Path, suite: &Suite) -> Result<()> {
+        let path = path(repository, suite);
+        let temporary = path.with_extension("new");
+
+        fs_err::create_dir_all(repository.join(RESULTS))?;
+        fs_err::write(&temporary, serde_json::to_string_pretty(self)? + "\n")?;
+        Ok(fs_err::rename(temporary, path)?)
     }
 }
 
+fn path(repository: &Utf8Path, suite: &Suite) -> Utf8PathBuf {
+    repository.join(RESULTS).join(suite.name).with_extension("json")
+}
+
+fn describe_cpu() -> Result<String> {
+    let cpuinfo = fs_err::read_to_string("/proc/cpuinfo")?;
+    let model = cpuinfo.lines().find_map(|line| line.strip_prefix("model name"));
+    // The kernel names no model on arm64.
+    let model = model.map_or(std::env::consts::ARCH, |model| model.trim_start_matches(['\t', ' ', ':']));
+
+    Ok(format!("{model}, {} cores", std::thread::available_parallelism()?))
+}
+
+/// What a suite's record says about the present sources.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Verdict {
     Passed,
+    /// It passed on another build, and its area has not changed since.
+    Carried,
+    /// It failed on any build, and has not passed since.
     Failed,
-    /// It is still running, was interrupted, or left tests out.
-    Incomplete,
+    /// It passed, but its area has changed since.
+    Stale,
     Missing,
 }
 
 impl Verdict {
-    pub(super) fn of(record: Option<&Record>) -> Self {
-        let Some(record) = record else { return Self::Missing };
-        let has_run_everything =
-            record.is_finished && record.missing_versions.is_empty() && record.passed == record.tests;
-
-        if !record.failures.is_empty() {
-            Self::Failed
-        } else if has_run_everything {
-            Self::Passed
-        } else {
-            Self::Incomplete
-        }
-    }
-}
-
-impl fmt::Display for Verdict {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.pad(match self {
-            Self::Passed => "passed",
-            Self::Failed => "failed",
-            Self::Incomplete => "incomplete",
-            Self::Missing => "not run",
+    pub(super) fn of(record: Option<&Record>, suite: &Suite, sources: &Sources) -> Result<Self> {
+        Ok(match record {
+            None => Self::Missing,
+            Some(record) if !record.failures.is_empty() => Self::Failed,
+            Some(record) if record.area != sources.area(suite)? => Self::Stale,
+            Some(record) if record.build != sources.build => Self::Carried,
+            Some(_) => Self::Passed,
         })
     }
-}
 
-#[cfg(test)]
-impl Record {
-    pub(super) fn passing() -> Self {
-        Self { commit: "ef5e2d80c0ff".into(), tests: 2, passed: 2, seconds: 90, is_finished: true, ..Self::default() }
+    /// Whether a release accepts it.
+    pub(super) fn counts(self) -> bool {
+        matches!(self, Self::Passed | Self::Carried)
     }
-}
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_suite_passes_only_if_every_test_has_run_and_nothing_failed() {
-        let cases = [
-            (Record::passing(), Verdict::Passed),
-            (Record { passed: 1, ..Record::passing() }, Verdict::Incomplete),
-            (Record { is_finished: false, ..Record::passing() }, Verdict::Incomplete),
-            (Record { missing_versions: ["etcd 3.7".into()].into(), ..Record::passing() }, Verdict::Incomplete),
-            (Record { failures: ["kernel.panic changed".into()].into(), ..Record::passing() }, Verdict::Failed),
-            (Record { failures: ["a".into()].into(), is_finished: false, ..Record::passing() }, Verdict::Failed),
-        ];
-
-        for (record, verdict) in cases {
-            assert_eq!(Verdict::of(Some(&record)), verdict, "{record:?}");
+    pub(super) fn name(self) -> &'static str {
+        match self {
+            Self::Passed => "passed",
+            Self::Carried => "carried",
+            Self::Failed => "failed",
+            Self::Stale => "stale",
+            Self::Missing => "not run",
         }
-    }
-
-    #[test]
-    fn a_rerun_is_later_than_a_run_whose_clock_was_ahead() {
-        let ahead = Record { started_at: 5_000, ..Record::passing() };
-
-        assert_eq!(ahead.for_rerun(UNIX_EPOCH).started_at, 5_001);
-    }
-
-    #[test]
-    fn a_rerun_remembers_every_earlier_failure() {
-        let first = Record { failures: ["a".into()].into(), ..Record::passing() };
-        let second = Record { failures: ["b".into()].into(), ..first.for_rerun(UNIX_EPOCH) };
-
-        let third = second.for_rerun(UNIX_EPOCH);
-
-        assert_eq!(third.earlier_failures, ["a".into(), "b".into()].into());
-        assert_eq!(Verdict::of(Some(&third)), Verdict::Incomplete);
     }
 }

@@ -1,110 +1,133 @@
-//! Identifies a build by the sources that it is made from.
+//! Hashes the sources that a suite's result depends on.
 //!
-//! The ID covers every file but the recorded results and the documentation. Of the documentation, it covers the code
-//! blocks of the pages that Rust code names, because tests execute those. The tests that compare prose with the product
-//! are in the default tier, so CI runs them on every commit.
+//! Of the documentation, only the code blocks of the pages that Rust code names count, because tests execute those. The
+//! tests that compare prose with the product are in the default tier, so CI runs them on every commit.
 
-use super::results::RECORDED_RESULTS;
+use super::areas;
+use super::record::RESULTS;
+use super::table::Suite;
+use crate::checkout::Checkout;
 use crate::markdown;
-use crate::program;
+use crate::program::{self, git};
+use crate::workspace::Workspace;
 use anyhow::{Context, Result};
-use camino::Utf8Path;
-use std::collections::BTreeSet;
-use std::process::Command;
+use camino::{Utf8Path, Utf8PathBuf};
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The recorded results, from which the benchmarks page is generated.
-const BENCHMARK_RESULTS: &str = "docs/reference/benchmarks/";
-pub(super) const ID_DIGITS: usize = 12;
+const BENCHMARK_RESULTS: &str = "docs/reference/benchmarks";
+const ID_DIGITS: usize = 12;
 
 /// One state of the repository's files.
-#[derive(Debug)]
-pub(crate) struct Sources {
-    /// The ID of their build.
-    pub(crate) id: String,
-    /// A hash of the Markdown files, whose prose the ID leaves out.
-    pub(super) pages: String,
+pub(super) struct Sources {
+    pub(super) root: Utf8PathBuf,
     /// The git tree with all files.
     pub(super) tree: String,
-    /// The checked-out commit, if there is one.
-    pub(super) head: Option<String>,
+    /// The checked-out commit, followed by `-dirty` if more than the results differ from it.
+    pub(super) commit: String,
+    /// The hash of all inputs.
+    pub(super) build: String,
+    /// The hash of all files but the results, prose included.
+    pub(super) files: String,
+    inputs: Vec<Input>,
+}
+
+struct Input {
+    /// The file whose area the input is in.
+    file: String,
+    content: String,
 }
 
 impl Sources {
     /// Includes uncommitted changes and untracked files.
-    pub(crate) fn of_working_tree(root: &Utf8Path) -> Result<Self> {
+    pub(super) fn of_working_tree(root: &Utf8Path) -> Result<Self> {
         let scratch = tempfile::tempdir()?;
         let index = scratch.path().join("index");
         let with_index = |arguments: &[&str]| program::read(git(root, arguments).env("GIT_INDEX_FILE", &index));
 
         // Starting from the commit keeps the files that are tracked although git ignores them.
-        if head(root).is_some() {
-            with_index(&["read-tree", "HEAD"])?;
-        }
-        with_index(&["add", "--all"])
-            .context("cannot identify the build: suites need a checkout in which `git add --all` works")?;
+        with_index(&["read-tree", "HEAD"]).context("suites need a git checkout with a commit")?;
+        with_index(&["add", "--all"])?;
         Self::of_tree(root, with_index(&["write-tree"])?.trim())
     }
 
-    pub(crate) fn of_head(root: &Utf8Path) -> Result<Self> {
-        Self::of_tree(root, program::read(&mut git(root, &["rev-parse", "HEAD^{tree}"]))?.trim())
+    pub(super) fn of_tree(root: &Utf8Path, tree: &str) -> Result<Self> {
+        let listing = program::read(&mut git(root, &["ls-tree", "-r", "-z", tree]))?;
+        let entries = listing.split_terminator('\0').filter_map(|entry| entry.split_once('\t'));
+        let mut files: BTreeMap<&str, &str> = entries.map(|(object, path)| (path, object)).collect();
+        files.retain(|path, _| !Utf8Path::new(path).starts_with(RESULTS));
+
+        let inputs = [source_files(root, tree, &files)?, named_pages(root, tree, &files)?];
+        let inputs: Vec<Input> = inputs.into_iter().flatten().collect();
+
+        Ok(Self {
+            root: root.into(),
+            tree: tree.into(),
+            commit: describe_commit(root, tree)?,
+            build: hash(root, inputs.iter().flat_map(Input::words))?,
+            files: hash(root, files.iter().flat_map(|(path, object)| [*path, *object]))?,
+            inputs,
+        })
     }
 
-    fn of_tree(root: &Utf8Path, tree: &str) -> Result<Self> {
-        let named_pages = named_pages(root, tree)?;
+    /// Returns the hash of the inputs that a suite covers, and of its selection of tests.
+    pub(super) fn area(&self, suite: &Suite) -> Result<String> {
+        let covered = self.inputs.iter().filter(|input| areas::covers(suite, &input.file));
+        hash(&self.root, covered.flat_map(Input::words).chain([suite.filter().as_str()]))
+    }
 
-        let mut manifest = Vec::new();
-        let mut pages = Vec::new();
-        for entry in program::read(&mut git(root, &["ls-tree", "-r", "-z", tree]))?.split_terminator('\0') {
-            let (_, path) = entry.split_once('\t').with_context(|| format!("git ls-tree printed {entry:?}"))?;
-            if named_pages.contains(path) {
-                let page = program::read(&mut git(root, &["cat-file", "blob", &format!("{tree}:{path}")]))?;
-                manifest.push(format!("{path}\n{}", code_blocks(&page)));
-            } else if is_source(path) {
-                manifest.push(entry.to_owned());
-            }
-            pages.extend(is_page(path).then(|| entry.to_owned()));
+    pub(super) fn check_out(&self, workspace: &Workspace) -> Result<Checkout> {
+        Checkout::of(workspace, &self.tree, &self.commit)
+    }
+}
+
+impl Input {
+    fn words(&self) -> [&str; 2] {
+        [&self.file, &self.content]
+    }
+}
+
+fn source_files(root: &Utf8Path, tree: &str, files: &BTreeMap<&str, &str>) -> Result<Vec<Input>> {
+    let manifest: toml::Table = read_file(root, tree, "Cargo.toml")?.parse().context("cannot parse Cargo.toml")?;
+    let version = manifest.get("workspace").and_then(|workspace| workspace.get("package")?.get("version"));
+    let version_line = format!("\nversion = {}\n", version.context("Cargo.toml has no version")?);
+
+    // Setting the version is the last edit before a release, and must not void every pass.
+    let mut inputs = vec![Input { file: "e2d/daemon".into(), content: version_line.clone() }];
+    for (path, object) in files {
+        let is_documentation = Utf8Path::new(path).extension() == Some("md") || path.starts_with(BENCHMARK_RESULTS);
+        let content = match *path {
+            _ if is_documentation => continue,
+            "Cargo.toml" => read_file(root, tree, path)?.replace(&version_line, "\n"),
+            "Cargo.lock" => without_own_versions(&read_file(root, tree, path)?, &version_line),
+            _ => (*object).into(),
+        };
+        inputs.push(Input { file: (*path).into(), content });
+    }
+    Ok(inputs)
+}
+
+/// Only the workspace's own packages have no `source`.
+fn without_own_versions(lock_file: &str, version_line: &str) -> String {
+    let packages = lock_file.split("[[package]]");
+    packages
+        .map(|text| if text.contains("\nsource = ") { text.into() } else { text.replace(version_line, "\n") })
+        .collect()
+}
+
+/// Returns each page's code blocks as an input of each Rust file that has the page's path in a string.
+fn named_pages(root: &Utf8Path, tree: &str, files: &BTreeMap<&str, &str>) -> Result<Vec<Input>> {
+    let mut search = git(root, &["grep", "--no-line-number", "--no-column", "--no-color", "--null", "--only-matching"]);
+    let matches = program::read(search.args(["--extended-regexp", r#""[^" ]+\.md""#, tree, "--", "*.rs", ":!xtask"]))?;
+
+    let mut inputs = Vec::new();
+    for (file, string) in matches.lines().filter_map(|line| line.split_once(':')?.1.split_once('\0')) {
+        let page = string.trim_matches('"').trim_start_matches("../");
+        if files.contains_key(page) {
+            inputs.push(Input { file: file.into(), content: code_blocks(&read_file(root, tree, page)?) });
         }
-
-        Ok(Self { id: hash(root, &manifest)?, pages: hash(root, &pages)?, tree: tree.into(), head: head(root) })
     }
-}
-
-fn hash(root: &Utf8Path, entries: &[String]) -> Result<String> {
-    let file = tempfile::NamedTempFile::new()?;
-    fs_err::write(&file, entries.join("\0"))?;
-
-    let hash = program::read(git(root, &["hash-object", "--no-filters"]).arg(file.path()))?;
-    Ok(hash.chars().take(ID_DIGITS).collect())
-}
-
-pub(super) fn git(directory: &Utf8Path, arguments: &[&str]) -> Command {
-    let mut git = Command::new("git");
-    git.current_dir(directory).args(arguments);
-    program::leave_git_hook(&mut git);
-    git
-}
-
-fn head(root: &Utf8Path) -> Option<String> {
-    let commit = program::read(&mut git(root, &["rev-parse", "--verify", "HEAD"])).ok()?;
-    Some(commit.trim().into())
-}
-
-fn is_source(path: &str) -> bool {
-    let is_result =
-        [BENCHMARK_RESULTS, RECORDED_RESULTS].iter().any(|results| Utf8Path::new(path).starts_with(results));
-    !is_result && !is_page(path)
-}
-
-fn is_page(path: &str) -> bool {
-    Utf8Path::new(path).extension() == Some("md")
-}
-
-/// Returns the Markdown files whose path is a string in a Rust file, apart from a leading `../`. xtask executes none.
-fn named_pages(root: &Utf8Path, tree: &str) -> Result<BTreeSet<String>> {
-    let search =
-        ["grep", "-h", "--only-matching", "--extended-regexp", r#""[^" ]+\.md""#, tree, "--", "*.rs", ":!xtask"];
-    let strings = program::read(git(root, &["-c", "grep.lineNumber=false", "-c", "color.grep=never"]).args(search))?;
-    Ok(strings.lines().map(|string| string.trim_matches('"').trim_start_matches("../").to_owned()).collect())
+    Ok(inputs)
 }
 
 /// Returns a page's fenced code blocks, with their fences.
@@ -114,61 +137,22 @@ fn code_blocks(page: &str) -> String {
     code.map(|(_, line)| line).collect::<Vec<_>>().join("\n")
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
+fn describe_commit(root: &Utf8Path, tree: &str) -> Result<String> {
+    let head = program::read(&mut git(root, &["rev-parse", "HEAD"]))?;
+    let changes = program::read(&mut git(root, &["diff", "--name-only", "HEAD", tree, "--", &format!(":!{RESULTS}")]))?;
 
-    const GUIDE: &str = "# Guide\nFirst:\n```sh\ne2d status\n```\n";
+    let suffix = if changes.is_empty() { "" } else { "-dirty" };
+    Ok(format!("{head:.ID_DIGITS$}{suffix}"))
+}
 
-    /// Returns the ID of a small repository in which `path` has this text.
-    fn id_with(path: &str, text: &str) -> String {
-        let directory = tempfile::tempdir().unwrap();
-        let root = Utf8Path::from_path(directory.path()).unwrap();
-        program::read(&mut git(root, &["init"])).unwrap();
+fn read_file(root: &Utf8Path, tree: &str, path: &str) -> Result<String> {
+    program::read(&mut git(root, &["cat-file", "blob", &format!("{tree}:{path}")]))
+}
 
-        let source = r#"const GUIDE: &str = include_str!("../docs/guide.md");"#;
-        for (path, text) in [("tests/a.rs", source), ("docs/guide.md", GUIDE), ("docs/other.md", GUIDE), (path, text)] {
-            fs_err::create_dir_all(root.join(path).with_file_name("")).unwrap();
-            fs_err::write(root.join(path), text).unwrap();
-        }
-        Sources::of_working_tree(root).unwrap().id
-    }
+fn hash<'a>(root: &Utf8Path, words: impl Iterator<Item = &'a str>) -> Result<String> {
+    let file = tempfile::NamedTempFile::new()?;
+    fs_err::write(&file, words.collect::<Vec<_>>().join("\0"))?;
 
-    #[test]
-    fn an_edit_that_no_test_executes_keeps_the_id() {
-        let original = id_with("docs/guide.md", GUIDE);
-
-        assert_eq!(id_with("docs/guide.md", &GUIDE.replace("First:", "To begin,\nrun this:")), original);
-        assert_eq!(id_with("docs/other.md", &GUIDE.replace("status", "doctor")), original);
-        assert_eq!(id_with("docs/new.md", GUIDE), original);
-        assert_eq!(id_with("docs/reference/benchmarks/T1.json", "{}"), original);
-        assert_eq!(id_with("tests/results/aaaa/unit.json", "{}"), original);
-    }
-
-    #[test]
-    fn a_clean_checkout_has_the_id_of_its_commit() {
-        let directory = tempfile::tempdir().unwrap();
-        let root = Utf8Path::from_path(directory.path()).unwrap();
-        fs_err::write(root.join(".gitignore"), "*.rs").unwrap();
-        fs_err::write(root.join("ignored.rs"), r#""README.md""#).unwrap();
-
-        let identity = ["-c", "user.name=test", "-c", "user.email=test@example.com", "-c", "commit.gpgSign=false"];
-        for arguments in [&["init"][..], &["add", "--force", "."], &["commit", "--message=first"]] {
-            program::read(git(root, &identity).args(arguments)).unwrap();
-        }
-
-        assert_eq!(Sources::of_working_tree(root).unwrap().id, Sources::of_head(root).unwrap().id);
-    }
-
-    #[test]
-    fn an_edit_of_code_or_of_an_executed_block_changes_the_id() {
-        let original = id_with("docs/guide.md", GUIDE);
-
-        assert_ne!(id_with("docs/guide.md", &GUIDE.replace("status", "doctor")), original);
-        assert_ne!(id_with("docs/guide.md", &GUIDE.replace("```sh", "```console")), original);
-        assert_ne!(id_with("docs/guide.md", &GUIDE.replace('\n', "\r\n")), original);
-        assert_ne!(id_with("docs/hello.yaml", ""), original);
-        assert_ne!(id_with("src/untracked.rs", ""), original);
-        assert_ne!(id_with("tests/results.rs", ""), original);
-    }
+    let hash = program::read(git(root, &["hash-object", "--no-filters"]).arg(file.path()))?;
+    Ok(format!("{hash:.ID_DIGITS$}"))
 }

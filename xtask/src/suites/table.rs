@@ -31,7 +31,26 @@ pub(crate) const PLATFORMS: &str = "platforms";
 const KUBE: &str = "e2d-tests-kube::netns";
 const STACK: &str = "e2d-tests-stack::netns";
 
-const SUITES: [Suite; 23] = [
+/// The suites that guard data. They must pass on the very build that is released.
+const GATE: [&str; 12] = [
+    "unit",
+    "process",
+    "etcd",
+    "cloud",
+    "agent",
+    "pods",
+    "stores",
+    "undo",
+    "packages",
+    "provision",
+    "lifecycle",
+    "restore",
+];
+
+/// Tests in a module of this name are in no suite, and `cargo xtask bench` runs them.
+const BENCHMARKS: &str = "::benchmarks::";
+
+const SUITES: [Suite; 22] = [
     Suite { name: PLATFORMS, selectors: &[module("e2d-tests-cli::netns", "compatibility::slow")] },
     Suite { name: KERNEL, selectors: &[module(STACK, "lifecycle::slow::kernel")] },
     Suite { name: "recovery", selectors: &[module(STACK, "lifecycle::slow::stock::recovery")] },
@@ -44,7 +63,6 @@ const SUITES: [Suite; 23] = [
     },
     Suite { name: "addons", selectors: &[module(STACK, "lifecycle::slow::stock")] },
     Suite { name: "services", selectors: &[module(STACK, "lifecycle::slow::serving::services")] },
-    Suite { name: "surge", selectors: &[module(STACK, "lifecycle::slow::scale::surge")] },
     Suite { name: "scale", selectors: &[module(STACK, "lifecycle::slow::scale")] },
     Suite {
         name: "access",
@@ -70,6 +88,7 @@ const SUITES: [Suite; 23] = [
         name: "stores",
         selectors: &[
             all("e2d-cloud::stores"),
+            module("e2d-tests-cli::netns", "compatibility::stores::slow"),
             module("e2d-aws::s3", "servers"),
             module("e2d-tests-etcd::netns", "store_servers"),
         ],
@@ -153,7 +172,12 @@ impl Suite {
     }
 
     fn of(binary: &str, test: &str) -> Option<&'static Self> {
-        SUITES.iter().find(|suite| suite.selectors.iter().any(|selector| selector.matches(binary, test)))
+        let suite = SUITES.iter().find(|suite| suite.selectors.iter().any(|selector| selector.matches(binary, test)));
+        suite.filter(|_| !test.contains(BENCHMARKS))
+    }
+
+    pub(crate) fn is_in_gate(&self) -> bool {
+        GATE.contains(&self.name)
     }
 
     /// Whether the suite runs only if it is named. These emulate a CPU, and `platforms` needs two release builds.
@@ -171,16 +195,18 @@ impl Suite {
         let earlier = SUITES.iter().take_while(|suite| suite.name != self.name).flat_map(|suite| suite.selectors);
         let overlapping = earlier.filter(|other| self.selectors.iter().any(|own| is_within(other.binary, own.binary)));
 
-        let mut terms = vec![format!("({})", own.join(" + "))];
+        let mut terms = vec![format!("({})", own.join(" + ")), format!("test(/{BENCHMARKS}/)")];
         terms.extend(overlapping.map(Selector::filter));
         terms.join(" - ")
     }
 }
 
-/// Fails unless each of the workspace's tests (binary ID and name) is in a suite, and each selector has a test.
+/// Fails unless each of the workspace's tests (binary ID and name) is in a suite or a benchmark, and each selector has a test.
 pub(crate) fn check_coverage(tests: &[(&str, &str)]) -> Result<()> {
     let mut problems = Vec::new();
-    for (binary, test) in tests.iter().filter(|(binary, test)| Suite::of(binary, test).is_none()) {
+    for (binary, test) in
+        tests.iter().filter(|(binary, test)| Suite::of(binary, test).is_none() && !test.contains(BENCHMARKS))
+    {
         problems.push(format!("{binary} {test} is in no suite"));
     }
 
@@ -219,6 +245,7 @@ mod tests {
         assert_eq!(suite_of("e2d::process", "a"), Some("process"));
         assert_eq!(suite_of("e2d::bin/e2d", "a"), Some("unit"));
         assert_eq!(suite_of("e2d-new", "a"), None);
+        assert_eq!(suite_of(STACK, "lifecycle::slow::scale::benchmarks::a"), None);
     }
 
     #[test]

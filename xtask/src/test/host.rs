@@ -33,9 +33,24 @@ impl Baseline {
         Ok(Self { boot_id: fs_err::read_to_string(BOOT_ID)?, sysctls: Sysctls::read()? })
     }
 
-    /// Returns the `earlier` baseline, unless a reboot has reset the sysctls since.
-    pub(crate) fn or_earlier(self, earlier: Option<Self>) -> Self {
-        earlier.filter(|earlier| earlier.boot_id == self.boot_id).unwrap_or(self)
+    /// Reads the sysctls, and keeps them in `file` until [`Self::settle`] finds them unchanged. A run after an
+    /// interruption or a failure then does not take a changed sysctl for the original. A reboot resets them.
+    pub(crate) fn save_in(file: &Utf8Path) -> Result<Self> {
+        let now = Self::read()?;
+        let earlier = fs_err::read(file).ok().and_then(|json| serde_json::from_slice::<Self>(&json).ok());
+
+        let baseline = earlier.filter(|earlier| earlier.boot_id == now.boot_id).unwrap_or(now);
+        fs_err::write(file, serde_json::to_string(&baseline)?)?;
+        Ok(baseline)
+    }
+
+    /// Returns the changes, and deletes `file` if there are none.
+    pub(crate) fn settle(&self, file: &Utf8Path) -> Result<Vec<String>> {
+        let changes = self.changes()?;
+        if changes.is_empty() {
+            fs_err::remove_file(file)?;
+        }
+        Ok(changes)
     }
 
     pub(crate) fn changes(&self) -> Result<Vec<String>> {
@@ -124,12 +139,16 @@ mod tests {
 
     #[test]
     fn a_change_in_an_earlier_run_is_reported_until_a_reboot() {
+        let directory = tempfile::tempdir().unwrap();
+        let file = Utf8Path::from_path(directory.path()).unwrap().join("host.json");
         let earlier = |boot_id| {
             let sysctls = sysctls(&[("kernel/panic", 0o644, "12345")]);
-            Baseline::read().unwrap().or_earlier(Some(Baseline { boot_id, sysctls }))
+            fs_err::write(&file, serde_json::to_string(&Baseline { boot_id, sysctls }).unwrap()).unwrap();
+            Baseline::save_in(&file).unwrap()
         };
 
-        assert_eq!(earlier(fs_err::read_to_string(BOOT_ID).unwrap()).changes().unwrap().len(), 1);
+        assert_eq!(earlier(fs_err::read_to_string(BOOT_ID).unwrap()).settle(&file).unwrap().len(), 1);
+        assert!(file.exists(), "the next run would miss the change");
         assert_ne!(earlier("another boot".into()).sysctls.0["kernel.panic"], "12345");
     }
 

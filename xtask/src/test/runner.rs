@@ -12,13 +12,16 @@ use crate::tally::Tally;
 use crate::workspace::{Workspace, is_ci};
 use crate::{out, package, platforms};
 use anyhow::{Result, ensure};
-use camino::Utf8PathBuf;
+use camino::{Utf8Path, Utf8PathBuf};
 use std::io::IsTerminal;
 use std::num::NonZero;
 use std::process::{Command, Stdio};
 
 /// The seed of property tests. It is fixed in CI, so that a run fails only because of the change under test.
 const PROPERTY_SEED: &str = "PROPTEST_RNG_SEED";
+
+/// Where the target directory of a frozen build has the release binaries.
+pub(crate) const FROZEN_BINARIES: &str = "shipped";
 
 pub(crate) struct Runner<'a> {
     workspace: &'a Workspace,
@@ -161,22 +164,26 @@ impl<'a> Runner<'a> {
         command.env("NEXTEST_TEST_THREADS", (2 * processors + 1).to_string());
 
         command.env("E2D_TEST_PARTS", self.workspace.parts()).env("E2D_TEST_BIN", self.e2d());
-        command.env("E2D_TEST_SOURCE", &self.workspace.root).env("INSTA_WORKSPACE_ROOT", &self.workspace.root);
+        command.env("E2D_TEST_SOURCE", &self.workspace.root);
         if self.is_frozen {
-            command.env("INSTA_UPDATE", "no");
+            command.env("INSTA_WORKSPACE_ROOT", &self.workspace.root).env("INSTA_UPDATE", "no");
         }
     }
 
-    /// Returns `E2D_TEST_BIN`, or else the debug build. The tests take control-plane from the same directory.
+    /// Returns the e2d under test. The tests take control-plane from the same directory.
     fn e2d(&self) -> Utf8PathBuf {
         let Workspace { root, target, .. } = self.workspace;
+        if self.is_frozen {
+            return target.join(FROZEN_BINARIES).join("e2d");
+        }
         std::env::var("E2D_TEST_BIN").map_or_else(|_| target.join("debug/e2d"), |path| root.join(path))
     }
 }
 
 impl Run {
-    /// Makes nextest print a line for each test, and accept that none is left to run.
-    pub(crate) fn report_each_test(&mut self) {
+    /// Makes nextest print a line for each test, and accept that none is left to run. Steps go to `steps_file`.
+    pub(crate) fn report_each_test(&mut self, steps_file: &Utf8Path) {
+        self.command.env("E2D_TEST_STEPS", steps_file);
         self.command.env("NEXTEST_STATUS_LEVEL", "pass").env("NEXTEST_NO_TESTS", "pass");
     }
 
