@@ -30,6 +30,11 @@ fn every_command_completes_with_more_workers_than_fit_a_page() -> Result<()> {
 /// Inspects the cluster with `few` workers too, for comparison.
 fn run_every_command(few: usize, workers: usize) -> Result<()> {
     with_cluster("scale", |steps| {
+        steps.run("roll one at a time", |account| {
+            scale_to(account, 3)?;
+            deploy(account, PODS_PER_DEPLOYMENT)?;
+            roll(account, "1")
+        })?;
         steps.run("status and doctor", |account| inspections_make_no_aws_call_per_worker(account, [few, workers]))?;
         steps.run("roll", |account| a_roll_evicts_each_pod_once(account, workers * PODS_PER_WORKER))?;
         steps.run("pause", |account| {
@@ -175,16 +180,20 @@ fn roll(account: &Account, max_surge: &str) -> Result<()> {
 }
 
 fn a_roll_evicts_each_pod_once(account: &Account, pods: usize) -> Result<()> {
+    let earlier_evictions = count_evictions(account)?;
     roll(account, "25%")?;
     wait_for_pods(account, pods)?;
-
-    let metrics = account.kubectl(&["get", "--raw=/metrics"])?;
-    let mut accepted = metrics.lines().filter(|line| line.starts_with("apiserver_request_total{code=\"201\""));
-    let line = accepted.find(|line| line.contains("subresource=\"eviction\"")).context("no eviction was counted")?;
-    let evictions: usize = line.rsplit(' ').next().unwrap_or_default().parse()?;
+    let evictions = count_evictions(account)? - earlier_evictions;
 
     // The scheduler only prefers the new workers, and samples the Nodes of a large cluster.
     println!("{evictions} evictions for {pods} Pods");
     ensure!((pods..=pods + pods / 10).contains(&evictions), "more than a tenth of the Pods were evicted twice");
     Ok(())
+}
+
+fn count_evictions(account: &Account) -> Result<usize> {
+    let metrics = account.kubectl(&["get", "--raw=/metrics"])?;
+    let mut accepted = metrics.lines().filter(|line| line.starts_with("apiserver_request_total{code=\"201\""));
+    let line = accepted.find(|line| line.contains("subresource=\"eviction\"")).context("no eviction was counted")?;
+    Ok(line.rsplit(' ').next().unwrap_or_default().parse()?)
 }
