@@ -24,11 +24,28 @@ jobs:
       cargo-cache: true
       parts-cache: ci
 
+  # The nightly run commits no results. If it has not succeeded, a recorded pass may be outdated, so every suite runs.
+  nightly:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    permissions:
+      actions: read
+    outputs:
+      conclusion: ${{ steps.latest.outputs.conclusion }}
+    steps:
+      - id: latest
+        run: |
+          conclusion=$(gh run list --workflow nightly.yml --status completed --limit 1 --json conclusion --jq '.[].conclusion')
+          echo "conclusion=$conclusion" >>"$GITHUB_OUTPUT"
+        env:
+          GH_REPO: ${{ github.repository }}
+          GH_TOKEN: ${{ github.token }}
+
   suites:
-    needs: tag
+    needs: [tag, nightly]
     uses: ./.github/workflows/suites.yml
     with:
-      resume: true
+      resume: ${{ needs.nightly.outputs.conclusion == 'success' }}
 
   # No cache, so that the artifacts contain nothing from other runs.
   package:
