@@ -149,7 +149,7 @@ fn run(task: Task) -> Result<ExitCode> {
         Task::Package(options) => package::run(&workspace, &options),
         Task::Release(options) => release::run(&workspace, &options),
         Task::Test(options) => test::run(&workspace, &options),
-        Task::Suites => suites::report::run(&workspace.root),
+        Task::Suites => suites::report::run(&workspace),
         Task::Check => check::run(&workspace),
         Task::Advisories => advisories::run(&workspace),
         Task::Fix => fix::run(&workspace),

@@ -18,7 +18,7 @@ pub(crate) fn package(checkout: &Checkout, frozen: &Workspace) -> Result<()> {
 
     // Packaging for arm64 also installs qemu-user and its C library.
     for arch in ["amd64", "arm64"] {
-        program::run(checkout.workspace.cargo().args(["xtask", "package", "--for", "control-plane", "--arch", arch]))?;
+        program::run(checkout.workspace.cargo().args(["xtask", "package", "--arch", arch]))?;
     }
 
     let copy = packages(frozen);

@@ -60,7 +60,7 @@ pub(crate) fn run(workspace: &Workspace, options: &Options) -> Result<ExitCode> 
     } else {
         read(Command::new("git").args(["show", "HEAD:CHANGELOG.md"]).current_dir(&workspace.root))?
     };
-    let suites = if options.notes { Ok(()) } else { ensure_all_count(&workspace.root) };
+    let suites = if options.notes { Ok(()) } else { ensure_all_count(workspace) };
     let notes = match (notes::for_tag(tag, version, &changelog), suites) {
         (Ok(notes), Ok(())) => notes,
         (Err(error), Ok(())) | (Ok(_), Err(error)) => return Err(error),

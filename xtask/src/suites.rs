@@ -13,18 +13,18 @@ mod tests;
 use crate::tally::Tally;
 use crate::test::{Baseline, Runner, Selection, Versions};
 use crate::workspace::Workspace;
-use crate::{out, platforms};
+use crate::{out, platforms, program};
 use anyhow::{Result, ensure};
 use frozen::Frozen;
 use progress::Progress;
 use record::{Record, Verdict};
 use sources::Sources;
+use std::process::Command;
 
 pub(crate) use table::{KERNEL, PLATFORMS, Suite, check_coverage};
 
-/// Prefixes of the variables that would make a suite test something other than what ships, or test less.
-const CONFLICTING_VARIABLES: [&str; 11] = [
-    "CARGO_ENCODED_RUSTFLAGS",
+/// Parts of the names of variables that would make a suite test something other than what ships, or test less.
+const CONFLICTING_VARIABLES: [&str; 10] = [
     "CARGO_PROFILE_RELEASE_",
     "E2D_FUZZ_SEEDS",
     "E2D_TEST_BIN",
@@ -39,23 +39,21 @@ const CONFLICTING_VARIABLES: [&str; 11] = [
 
 /// Runs the suites in order, even after a failure. A suite that has not passed counts as at least one failure.
 ///
-/// With `resume`, it skips the suites and the tests that already have a result for these sources.
+/// With `resume`, it skips the suites whose pass counts, and continues the others where they were interrupted.
 pub(crate) fn run(workspace: &Workspace, suites: &[&'static Suite], resume: bool) -> Result<Tally> {
-    refuse_conflicting_variables()?;
-    let sources = Sources::of_working_tree(&workspace.root)?;
+    refuse_other_settings(workspace)?;
+    let sources = Sources::of_working_tree(workspace)?;
 
     let mut to_run = Vec::new();
     for suite in suites {
-        let record = Record::read(&workspace.root, suite)?;
-        let has_result = Verdict::of(record.as_ref(), suite, &sources)?.counts()
-            || record.is_some_and(|record| record.build == sources.build);
-        to_run.extend((!resume || !has_result).then_some(*suite));
+        let counts = Verdict::of(Record::read(&sources, suite)?.as_ref(), suite, &sources)?.counts();
+        to_run.extend((!resume || !counts).then_some(*suite));
     }
     let unfinished = run_all(workspace, &sources, &to_run, resume)?;
 
     let mut tally = Tally::default();
     for suite in suites {
-        let record = Record::read(&workspace.root, suite)?;
+        let record = Record::read(&sources, suite)?;
         let has_passed = Verdict::of(record.as_ref(), suite, &sources)?.counts() && !unfinished.contains(&suite.name);
         tally.passed += record.as_ref().filter(|_| has_passed).map_or(0, |record| record.passed);
         tally.failed += u64::from(!has_passed);
@@ -65,14 +63,20 @@ pub(crate) fn run(workspace: &Workspace, suites: &[&'static Suite], resume: bool
     Ok(tally)
 }
 
-fn refuse_conflicting_variables() -> Result<()> {
+fn refuse_other_settings(workspace: &Workspace) -> Result<()> {
     for (name, _) in std::env::vars_os() {
         let name = name.to_string_lossy();
         ensure!(
-            !CONFLICTING_VARIABLES.iter().any(|prefix| name.starts_with(prefix)),
+            !CONFLICTING_VARIABLES.iter().any(|part| name.contains(part)),
             "{name} changes what a suite tests; unset it, or select tests with `cargo xtask test --all -- FILTER`"
         );
     }
+
+    let compiler = program::read(workspace.enter(Command::new("rustc")).arg("--version"))?;
+    let version = compiler.split(' ').nth(1).unwrap_or_default();
+    let is_pinned =
+        fs_err::read_to_string(workspace.root.join("rust-toolchain.toml"))?.contains(&format!("\"{version}\""));
+    ensure!(is_pinned, "Rust {version} is not the version in rust-toolchain.toml, with which releases are built");
     Ok(())
 }
 
@@ -101,9 +105,9 @@ fn run_all(workspace: &Workspace, sources: &Sources, suites: &[&Suite], resume: 
 
 /// Records a failure as soon as it occurs, and a pass once every test has passed.
 fn run_suite(build: &Frozen, sources: &Sources, suite: &Suite, resume: bool) -> Result<()> {
-    let logs = build.workspace.cache.join("results").join(&sources.build);
-    let mut progress = Progress::open(&logs.join(suite.name).with_extension("log"))?;
-    let earlier = Record::read(&sources.root, suite)?;
+    let mut progress = Progress::open(&sources.log(suite), &sources.build)?;
+    let resume = resume && !progress.is_empty();
+    let earlier = Record::read(sources, suite)?;
 
     let runner = Runner::frozen(&build.workspace);
     let listing = runner.list(&Selection::everything())?;
@@ -120,13 +124,14 @@ fn run_suite(build: &Frozen, sources: &Sources, suite: &Suite, resume: bool) -> 
     ensure!(run.missing_versions.is_empty(), "cannot run the {}", run.missing_versions.join("; "));
     run.report_each_test(&progress.steps_file);
 
-    let mut record = Record::begin(suite, sources, tests.len(), earlier)?;
     if !resume {
-        record.earlier_failures.extend(progress.failures());
+        // The log may have the only copy of a failure.
+        earlier.iter().try_for_each(|earlier| earlier.write(&sources.root, suite))?;
         progress.clear()?;
     }
+    let mut record = Record::begin(suite, sources, tests.len(), earlier)?;
 
-    let host_file = logs.with_file_name(suite.name).with_extension("sysctls");
+    let host_file = sources.log(suite).with_extension("sysctls");
     let host = Baseline::save_in(&host_file)?;
     let mut observe = |line: &str| -> Result<()> {
         let has_failed = progress.observe(line, &tests)?;
@@ -149,5 +154,8 @@ fn run_suite(build: &Frozen, sources: &Sources, suite: &Suite, resume: bool) -> 
         ensure!(record.passed == record.tests, "only {} of {} tests have run", record.passed, record.tests);
         ensure!(tally.failed == 0, "nextest failed, although every test passed");
     }
-    record.write(&sources.root, suite)
+    record.write(&sources.root, suite)?;
+
+    // A finished log would let `--resume` replace a later failure without running a test.
+    if record.has_passed() { progress.clear() } else { Ok(()) }
 }

@@ -51,7 +51,7 @@ pub(crate) struct Options {
     /// Runs every suite but kernel and platforms. With a selection, only uses the suites' versions of etcd and Kubernetes.
     #[arg(long, group = "suites")]
     all: bool,
-    /// Skips the suites that are carried, and the tests that have a result on this build. A failure stays a failure.
+    /// Skips the suites whose pass counts, and continues an interrupted one. It does not repeat a test that has failed.
     #[arg(long, requires = "suites", conflicts_with = "select")]
     resume: bool,
     /// Arguments for cargo-nextest, which select from all tests: `cargo xtask test -- -p e2d-core quorum`.

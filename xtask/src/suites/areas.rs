@@ -21,16 +21,18 @@ const AREAS: &[(&str, &[&str])] = &[
     ("deploy/prometheus", GATE_ONLY),
     ("docs/images", GATE_ONLY),
     ("docs/reference/e2d.toml", GATE_ONLY),
-    // The gate runs e2d on AWS too, in `cloud`, `lifecycle` and `restore`.
+    // The gate runs e2d on AWS too, in `cloud`, `lifecycle` and `restore`. What control-plane uses is unlisted.
     ("e2d/agent", &[PLATFORMS]),
     ("e2d/aws", &[PLATFORMS]),
     ("e2d/backup", &["kube", PLATFORMS]),
     ("e2d/cloud", &[PLATFORMS]),
-    ("e2d/core", &["kube", PLATFORMS]),
+    ("e2d/core/src/decision", &["kube", PLATFORMS]),
+    ("e2d/core/src/observe", &["kube", PLATFORMS]),
+    ("e2d/core/src/operator", &["kube", PLATFORMS]),
+    ("e2d/core/src/plan", &["kube", PLATFORMS]),
+    ("e2d/core/tests", GATE_ONLY),
     ("e2d/daemon", &["kube", PLATFORMS]),
-    ("e2d/etcd", &["kube", PLATFORMS]),
     ("e2d/fuzz", GATE_ONLY),
-    ("e2d/gossip", &["kube", PLATFORMS]),
     ("e2d/history", &[PLATFORMS]),
     ("tests/bench", GATE_ONLY),
     ("tests/cli", &[PLATFORMS]),
@@ -74,6 +76,7 @@ fn is_in(file: &str, path: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::program::{self, git};
     use crate::workspace::Workspace;
 
     #[test]
@@ -86,6 +89,32 @@ mod tests {
             for name in *suites {
                 assert!(!Suite::named(name).unwrap().is_in_gate(), "{name} is in the gate");
             }
+        }
+    }
+
+    #[test]
+    fn the_aws_suites_cover_the_code_that_control_plane_uses() {
+        let workspace = Workspace::find().unwrap();
+        let mut linked = vec![workspace.package("control-plane").unwrap()];
+        let mut files = Vec::new();
+
+        while let Some(package) = linked.pop() {
+            let normal = package.dependencies.iter().filter(|dependency| dependency.kind.is_none());
+            linked.extend(normal.filter_map(|dependency| workspace.package(&dependency.name)));
+
+            let sources = workspace.relative(package.dir()).join("src");
+            files.push(format!("{sources}/lib.rs"));
+
+            // Only e2d uses the core's upper layers. grep fails if it finds nothing.
+            let search = ["grep", "-h", "--only-matching", "--perl-regexp", r"e2d_core::\K\w+", "--", sources.as_str()];
+            let layers = program::read(&mut git(&workspace.root, &search)).unwrap_or_default();
+            files.extend(layers.lines().map(|layer| format!("e2d/core/src/{layer}.rs")));
+        }
+
+        assert!(files.contains(&"e2d/core/src/protocol.rs".into()), "the search found none of the core's layers");
+        for suite in AWS.iter().map(|name| Suite::named(name).unwrap()) {
+            let uncovered: Vec<&String> = files.iter().filter(|file| !covers(suite, file)).collect();
+            assert!(uncovered.is_empty(), "{} does not cover {uncovered:?}", suite.name);
         }
     }
 }

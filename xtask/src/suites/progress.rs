@@ -1,6 +1,6 @@
 //! Logs the result of each test of a suite as it arrives, so that `--resume` can complete an interrupted run.
 //!
-//! A resumed run repeats no finished test, so a failure stays a failure.
+//! A resumed run repeats no finished test, so a failure stays a failure. A suite has one log, of its latest run.
 
 use crate::tally::without_colour;
 use anyhow::{Context, Result};
@@ -22,8 +22,9 @@ struct Outcome {
 }
 
 pub(super) struct Progress {
-    /// The log, which is locked while the suite runs. Each line has the suite's seconds so far, and nextest's result.
+    /// The log, which is locked while the suite runs. Each line has the build, the seconds so far, and nextest's result.
     file: File,
+    build: String,
     /// Tests append `TEST: STEP`, a tab and the step's seconds to this file.
     pub(super) steps_file: Utf8PathBuf,
     results: BTreeMap<Test, Outcome>,
@@ -35,26 +36,30 @@ pub(super) struct Progress {
 }
 
 impl Progress {
-    /// Opens or creates a log. Fails if another process has it open.
-    pub(super) fn open(path: &Utf8Path) -> Result<Self> {
+    /// Opens or creates a log, with its results for `build`. Fails if another process has it open.
+    pub(super) fn open(path: &Utf8Path, build: &str) -> Result<Self> {
         fs_err::create_dir_all(path.with_file_name(""))?;
         let (file, _) = fs_err::OpenOptions::new().create(true).append(true).open(path)?.into_parts();
-        file.try_lock().ok().context("another process is running this suite on this build")?;
+        file.try_lock().ok().context("another process is running this suite")?;
 
         // A crash can leave half a line.
         let mut text = fs_err::read_to_string(path)?;
         text.truncate(text.rfind('\n').map_or(0, |end| end + 1));
         file.set_len(text.len() as u64)?;
 
-        let entries: Vec<(&str, &str)> = text.lines().filter_map(|line| line.split_once(' ')).collect();
         Ok(Self {
             file,
+            build: build.into(),
             steps_file: path.with_extension("steps"),
-            results: entries.iter().filter_map(|(_, line)| parse_result(line)).collect(),
-            earlier_seconds: entries.last().and_then(|(seconds, _)| seconds.parse().ok()).unwrap_or(0),
+            results: entries(&text, build).filter_map(|(_, line)| parse_result(line)).collect(),
+            earlier_seconds: entries(&text, build).last().and_then(|(seconds, _)| seconds.parse().ok()).unwrap_or(0),
             started: None,
             is_interrupted: false,
         })
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.results.is_empty()
     }
 
     pub(super) fn clear(&mut self) -> Result<()> {
@@ -81,7 +86,7 @@ impl Progress {
         }
 
         self.results.insert(test, outcome);
-        self.file.write_all(format!("{} {line}\n", self.elapsed()).as_bytes())?;
+        self.file.write_all(format!("{} {} {line}\n", self.build, self.elapsed()).as_bytes())?;
         Ok(has_failed)
     }
 
@@ -126,6 +131,19 @@ impl Progress {
     }
 }
 
+/// Returns the failed tests of `build` in a log, which another process may be writing.
+pub(super) fn logged_failures(path: &Utf8Path, build: &str) -> Vec<String> {
+    let text = fs_err::read_to_string(path).unwrap_or_default();
+
+    let results = entries(&text, build).filter_map(|(_, line)| parse_result(line));
+    results.filter(|(_, outcome)| !outcome.has_passed).map(|((binary, name), _)| format!("{binary} {name}")).collect()
+}
+
+/// Returns the seconds and the result in each of a build's lines.
+fn entries<'a>(log: &'a str, build: &'a str) -> impl Iterator<Item = (&'a str, &'a str)> {
+    log.lines().filter_map(move |line| line.strip_prefix(build)?.trim_start().split_once(' '))
+}
+
 /// Parses a line such as `PASS [   0.010s] ( 1/20) e2d-core quorum::tests::majority`.
 fn parse_result(line: &str) -> Option<(Test, Outcome)> {
     let (status, rest) = line.split_once(" [")?;
@@ -164,15 +182,17 @@ mod tests {
             "     SIGTERM [ 181.000s] (4/4) b::c killed",
             "        FAIL [   0.020s] (2/4) a bad",
         ];
-        let mut first = Progress::open(&path).unwrap();
+        let mut first = Progress::open(&path, "aaaa").unwrap();
         for line in output {
             first.observe(line, &selected).unwrap();
         }
-        first.file.write_all(b"200 PASS [ 1.0s] b::c kil").unwrap();
+        first.file.write_all(b"aaaa 200 PASS [ 1.0s] b::c kil").unwrap();
         fs_err::write(&first.steps_file, "a bad: boot\t0.5\n").unwrap();
         drop(first);
 
-        let mut second = Progress::open(&path).unwrap();
+        assert!(Progress::open(&path, "bbbb").unwrap().is_empty(), "another build continues this run");
+
+        let mut second = Progress::open(&path, "aaaa").unwrap();
         assert_eq!(second.failures(), ["a bad", "b::c hangs"]);
         assert_eq!(
             second.unfinished(),
@@ -185,7 +205,7 @@ mod tests {
 
         second.observe("        PASS [ 1.0s] (1/1) b::c killed", &selected).unwrap();
         drop(second);
-        let mut third = Progress::open(&path).unwrap();
+        let mut third = Progress::open(&path, "aaaa").unwrap();
         assert_eq!(third.passed(), 2);
         let times =
             [("a bad", 0.02), ("a bad: boot", 0.5), ("a m::good", 0.01), ("b::c hangs", 180.0), ("b::c killed", 1.0)];
@@ -196,12 +216,12 @@ mod tests {
     }
 
     #[test]
-    fn a_suite_runs_once_at_a_time_on_a_build() {
+    fn a_suite_runs_once_at_a_time() {
         let directory = tempfile::tempdir().unwrap();
         let path = Utf8Path::from_path(directory.path()).unwrap().join("unit.log");
 
-        let _running = Progress::open(&path).unwrap();
+        let _running = Progress::open(&path, "aaaa").unwrap();
 
-        assert!(Progress::open(&path).is_err());
+        assert!(Progress::open(&path, "bbbb").is_err());
     }
 }

@@ -1,12 +1,14 @@
 //! The latest pass or failure of a suite, which the repository holds as `tests/results/SUITE.json`.
 
-use super::progress::Progress;
+use super::progress::{Progress, logged_failures};
 use super::sources::Sources;
 use super::table::Suite;
 use anyhow::{Context, Result};
 use camino::{Utf8Path, Utf8PathBuf};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
+use std::fs::Permissions;
+use std::os::unix::fs::PermissionsExt as _;
 
 pub(super) const RESULTS: &str = "tests/results";
 
@@ -22,7 +24,7 @@ pub(super) struct Record {
     pub(super) passed: u64,
     /// Each failed test, and anything else that failed the run.
     pub(super) failures: BTreeSet<String>,
-    /// The failures of earlier runs on the same build. A flaky test stays visible after a rerun has passed.
+    /// The failures of earlier runs with the same area. A flaky test stays visible after a rerun has passed.
     pub(super) earlier_failures: BTreeSet<String>,
     /// How long the tests ran, without building and installing.
     pub(super) seconds: u64,
@@ -32,17 +34,18 @@ pub(super) struct Record {
 
 impl Record {
     pub(super) fn begin(suite: &Suite, sources: &Sources, tests: usize, earlier: Option<Self>) -> Result<Self> {
-        let same_build = earlier.filter(|earlier| earlier.build == sources.build);
+        let area = sources.area(suite)?;
+        let same_area = earlier.filter(|earlier| earlier.area == area);
 
         Ok(Self {
             commit: sources.commit.clone(),
             build: sources.build.clone(),
-            area: sources.area(suite)?,
+            area,
             cpu: describe_cpu()?,
             tests: tests as u64,
             passed: 0,
             failures: BTreeSet::new(),
-            earlier_failures: same_build.map(|run| &run.failures | &run.earlier_failures).unwrap_or_default(),
+            earlier_failures: same_area.map(|run| &run.failures | &run.earlier_failures).unwrap_or_default(),
             seconds: 0,
             times: BTreeMap::new(),
         })
@@ -51,27 +54,39 @@ impl Record {
     pub(super) fn follow(&mut self, progress: &Progress) {
         self.passed = progress.passed();
         self.failures.extend(progress.failures());
+        self.earlier_failures = &self.earlier_failures - &self.failures;
         self.seconds = progress.elapsed();
         self.times = progress.times();
     }
 
-    pub(super) fn read(repository: &Utf8Path, suite: &Suite) -> Result<Option<Self>> {
-        let path = path(repository, suite);
-        if !path.exists() {
-            return Ok(None);
+    /// Includes the failures in this machine's log, which a full disk or `git stash` can keep out of the repository.
+    pub(super) fn read(sources: &Sources, suite: &Suite) -> Result<Option<Self>> {
+        let path = path(&sources.root, suite);
+        let damaged = || format!("{path} is damaged; after a merge, keep the side that has failures, or else either");
+        let recorded: Option<Self> =
+            if path.exists() { serde_json::from_slice(&fs_err::read(&path)?).with_context(damaged)? } else { None };
+
+        let logged = logged_failures(&sources.log(suite), &sources.build);
+        let has_all = |record: &Self| logged.iter().all(|failure| record.failures.contains(failure));
+        if logged.is_empty() || recorded.as_ref().is_some_and(has_all) {
+            return Ok(recorded);
         }
 
-        let json = fs_err::read(&path)?;
-        serde_json::from_slice(&json).with_context(|| format!("{path} is damaged; delete it, and run the suite again"))
+        let unrecorded = Self::begin(suite, sources, logged.len(), recorded)?;
+        Ok(Some(Self { failures: logged.into_iter().collect(), ..unrecorded }))
     }
 
     pub(super) fn write(&self, repository: &Utf8Path, suite: &Suite) -> Result<()> {
-        let path = path(repository, suite);
-        let temporary = path.with_extension("new");
+        let directory = repository.join(RESULTS);
+        fs_err::create_dir_all(&directory)?;
 
-        fs_err::create_dir_all(repository.join(RESULTS))?;
+        let temporary = tempfile::Builder::new().permissions(Permissions::from_mode(0o644)).tempfile_in(directory)?;
         fs_err::write(&temporary, serde_json::to_string_pretty(self)? + "\n")?;
-        Ok(fs_err::rename(temporary, path)?)
+        Ok(temporary.persist(path(repository, suite)).map(drop)?)
+    }
+
+    pub(super) fn has_passed(&self) -> bool {
+        self.failures.is_empty() && self.passed == self.tests
     }
 }
 
@@ -105,7 +120,7 @@ impl Verdict {
     pub(super) fn of(record: Option<&Record>, suite: &Suite, sources: &Sources) -> Result<Self> {
         Ok(match record {
             None => Self::Missing,
-            Some(record) if !record.failures.is_empty() => Self::Failed,
+            Some(record) if !record.has_passed() => Self::Failed,
             Some(record) if record.area != sources.area(suite)? => Self::Stale,
             Some(record) if record.build != sources.build => Self::Carried,
             Some(_) => Self::Passed,

@@ -6,12 +6,12 @@ use super::sources::Sources;
 use super::table::Suite;
 use crate::out;
 use crate::program::{self, git};
+use crate::workspace::Workspace;
 use anyhow::{Result, ensure};
-use camino::Utf8Path;
 use std::process::ExitCode;
 
-pub(crate) fn run(repository: &Utf8Path) -> Result<ExitCode> {
-    out::data(&table(&Sources::of_working_tree(repository)?, Suite::all())?);
+pub(crate) fn run(workspace: &Workspace) -> Result<ExitCode> {
+    out::data(&table(&Sources::of_working_tree(workspace)?, Suite::all())?);
     Ok(ExitCode::SUCCESS)
 }
 
@@ -23,7 +23,7 @@ pub(super) fn table<'a>(sources: &Sources, suites: impl Iterator<Item = &'a Suit
 
     for suite in suites {
         let name = suite.name;
-        let record = Record::read(&sources.root, suite)?;
+        let record = Record::read(sources, suite)?;
         let verdict = Verdict::of(record.as_ref(), suite, sources)?;
         let Some(record) = record else {
             rows.push(format!("{name:10} {}", verdict.name()));
@@ -58,9 +58,9 @@ fn describe_changes(sources: &Sources, suite: &Suite, commit: &str) -> Option<St
 }
 
 /// Fails unless the gate has passed on the checked-out commit's build, and every other suite has passed or is carried.
-pub(crate) fn ensure_all_count(repository: &Utf8Path) -> Result<()> {
-    let sources = Sources::of_tree(repository, "HEAD")?;
-    let is_committed = Sources::of_working_tree(repository)?.build == sources.build;
+pub(crate) fn ensure_all_count(workspace: &Workspace) -> Result<()> {
+    let sources = Sources::of_tree(workspace, "HEAD")?;
+    let is_committed = Sources::of_working_tree(workspace)?.build == sources.build;
     ensure!(
         is_committed,
         "the working tree's sources differ from the commit's; commit or remove what `git status` lists"
@@ -69,7 +69,7 @@ pub(crate) fn ensure_all_count(repository: &Utf8Path) -> Result<()> {
 
     let mut to_run = Vec::new();
     for suite in Suite::all() {
-        let verdict = Verdict::of(Record::read(repository, suite)?.as_ref(), suite, &sources)?;
+        let verdict = Verdict::of(Record::read(&sources, suite)?.as_ref(), suite, &sources)?;
         to_run.extend((!verdict.counts()).then_some(suite.name));
     }
 

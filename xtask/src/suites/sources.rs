@@ -21,6 +21,7 @@ const ID_DIGITS: usize = 12;
 /// One state of the repository's files.
 pub(super) struct Sources {
     pub(super) root: Utf8PathBuf,
+    cache: Utf8PathBuf,
     /// The git tree with all files.
     pub(super) tree: String,
     /// The checked-out commit, followed by `-dirty` if more than the results differ from it.
@@ -40,7 +41,8 @@ struct Input {
 
 impl Sources {
     /// Includes uncommitted changes and untracked files.
-    pub(super) fn of_working_tree(root: &Utf8Path) -> Result<Self> {
+    pub(super) fn of_working_tree(workspace: &Workspace) -> Result<Self> {
+        let root = &workspace.root;
         let scratch = tempfile::tempdir()?;
         let index = scratch.path().join("index");
         let with_index = |arguments: &[&str]| program::read(git(root, arguments).env("GIT_INDEX_FILE", &index));
@@ -48,10 +50,11 @@ impl Sources {
         // Starting from the commit keeps the files that are tracked although git ignores them.
         with_index(&["read-tree", "HEAD"]).context("suites need a git checkout with a commit")?;
         with_index(&["add", "--all"])?;
-        Self::of_tree(root, with_index(&["write-tree"])?.trim())
+        Self::of_tree(workspace, with_index(&["write-tree"])?.trim())
     }
 
-    pub(super) fn of_tree(root: &Utf8Path, tree: &str) -> Result<Self> {
+    pub(super) fn of_tree(workspace: &Workspace, tree: &str) -> Result<Self> {
+        let root = &workspace.root;
         let listing = program::read(&mut git(root, &["ls-tree", "-r", "-z", tree]))?;
         let entries = listing.split_terminator('\0').filter_map(|entry| entry.split_once('\t'));
         let mut files: BTreeMap<&str, &str> = entries.map(|(object, path)| (path, object)).collect();
@@ -61,7 +64,8 @@ impl Sources {
         let inputs: Vec<Input> = inputs.into_iter().flatten().collect();
 
         Ok(Self {
-            root: root.into(),
+            root: root.clone(),
+            cache: workspace.cache.clone(),
             tree: tree.into(),
             commit: describe_commit(root, tree)?,
             build: hash(root, inputs.iter().flat_map(Input::words))?,
@@ -74,6 +78,11 @@ impl Sources {
     pub(super) fn area(&self, suite: &Suite) -> Result<String> {
         let covered = self.inputs.iter().filter(|input| areas::covers(suite, &input.file));
         hash(&self.root, covered.flat_map(Input::words).chain([suite.filter().as_str()]))
+    }
+
+    /// Returns the path of the log of a suite's latest run on this machine.
+    pub(super) fn log(&self, suite: &Suite) -> Utf8PathBuf {
+        self.cache.join("results").join(suite.name).with_extension("log")
     }
 
     pub(super) fn check_out(&self, workspace: &Workspace) -> Result<Checkout> {

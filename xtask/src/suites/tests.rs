@@ -22,12 +22,20 @@ const MANIFEST: &str = "[workspace.package]\nversion = \"1.0.0\"\n";
 const LOCK_FILE: &str = "[[package]]\nname = \"e2d\"\nversion = \"1.0.0\"\n\n\
     [[package]]\nname = \"tokio\"\nversion = \"1.0.0\"\nsource = \"registry\"\n";
 
-struct Repository(TempDir);
+struct Repository {
+    workspace: Workspace,
+    _directory: TempDir,
+}
 
 impl Repository {
     /// Returns a repository in which every suite has passed.
     fn new() -> Self {
-        let repository = Self(tempfile::tempdir().unwrap());
+        let directory = tempfile::tempdir().unwrap();
+        let root = Utf8Path::from_path(directory.path()).unwrap().to_owned();
+        let (cache, target) = (root.join(".git/cache"), root.join("target"));
+        let workspace = Workspace { root, target, cache, packages: Vec::new(), variables: Vec::new() };
+
+        let repository = Self { workspace, _directory: directory };
         program::read(&mut git(repository.root(), &["init"])).unwrap();
 
         repository.write("Cargo.toml", MANIFEST);
@@ -41,11 +49,11 @@ impl Repository {
     }
 
     fn root(&self) -> &Utf8Path {
-        Utf8Path::from_path(self.0.path()).unwrap()
+        &self.workspace.root
     }
 
     fn sources(&self) -> Sources {
-        Sources::of_working_tree(self.root()).unwrap()
+        Sources::of_working_tree(&self.workspace).unwrap()
     }
 
     fn write(&self, path: &str, text: &str) {
@@ -64,7 +72,7 @@ impl Repository {
         let sources = self.sources();
 
         for suite in suites {
-            let earlier = Record::read(self.root(), suite).unwrap();
+            let earlier = Record::read(&sources, suite).unwrap();
             let mut record = Record::begin(suite, &sources, 2, earlier).unwrap();
             record.failures.extend(failures.iter().map(ToString::to_string));
             record.passed = 2 - failures.len() as u64;
@@ -75,7 +83,7 @@ impl Repository {
     /// Returns the names of the suites that have this verdict.
     fn with_verdict(&self, verdict: Verdict) -> String {
         let sources = self.sources();
-        let verdict_of = |suite| Verdict::of(Record::read(self.root(), suite).unwrap().as_ref(), suite, &sources);
+        let verdict_of = |suite| Verdict::of(Record::read(&sources, suite).unwrap().as_ref(), suite, &sources);
 
         let suites = Suite::all().filter(|suite| verdict_of(suite).unwrap() == verdict);
         suites.map(|suite| suite.name).collect::<Vec<_>>().join(" ")
@@ -140,7 +148,7 @@ fn prose_and_recorded_results_void_nothing() {
     repository.write("docs/not-executed.md", PAGE);
     repository.write("docs/reference/benchmarks/T1.json", "{}");
 
-    ensure_all_count(repository.root()).unwrap();
+    ensure_all_count(&repository.workspace).unwrap();
 }
 
 #[test]
@@ -158,11 +166,22 @@ fn a_failure_stays_until_a_pass_replaces_it() {
 }
 
 #[test]
+fn a_failure_that_only_the_log_has_still_counts() {
+    let repository = Repository::new();
+    let sources = repository.sources();
+
+    let log = sources.log(Suite::named("scale").unwrap());
+    repository.write(log.as_str(), &format!("{} 9 FAIL [ 9.0s] (1/2) a bad\n", sources.build));
+
+    assert_eq!(repository.with_verdict(Verdict::Failed), "scale");
+}
+
+#[test]
 fn a_release_names_what_it_carries_and_what_has_to_run() {
     let repository = Repository::new();
     let first = repository.sources().commit;
     repository.write("tests/kube/tests/netns/main.rs", "");
-    assert!(ensure_all_count(repository.root()).unwrap_err().to_string().contains("git status"));
+    assert!(ensure_all_count(&repository.workspace).unwrap_err().to_string().contains("git status"));
 
     repository.commit();
     let second = repository.sources();
@@ -184,6 +203,6 @@ fn a_release_names_what_it_carries_and_what_has_to_run() {
     ];
     assert_eq!(table(&second, shown).unwrap(), expected.join("\n"));
 
-    let error = ensure_all_count(repository.root()).unwrap_err().to_string();
+    let error = ensure_all_count(&repository.workspace).unwrap_err().to_string();
     assert!(error.ends_with("run `cargo xtask test --suite kube,verify`"), "{error}");
 }

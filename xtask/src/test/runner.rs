@@ -134,7 +134,9 @@ impl<'a> Runner<'a> {
 
     fn nextest(&self, subcommand: &str, selection: &Selection) -> Command {
         let Workspace { root, target, .. } = self.workspace;
-        let mut command = parts::nextest(self.workspace);
+        // Otherwise nextest and its tests would outlive a killed xtask, and run beside the next attempt.
+        let mut command = self.workspace.enter(Command::new("setpriv"));
+        command.args(["--pdeathsig", "TERM"]).arg(parts::nextest(self.workspace).get_program()).arg("nextest");
         command.arg(subcommand).args(["--profile", if is_ci() { "ci" } else { "default" }]);
 
         if self.is_frozen {
