@@ -15,8 +15,8 @@ use std::time::{Duration, Instant};
 
 const TIMEOUT: Duration = Duration::from_mins(15);
 const MAX_WORKERS: usize = 200;
-/// How many items a page of AWS has.
-const PAGE_SIZE: usize = 50;
+/// How many items a page of AWS has. Only some of the workers are looked up at once, so they must fill several pages.
+const PAGE_SIZE: usize = 20;
 const PODS_PER_WORKER: usize = 25;
 const PODS_PER_DEPLOYMENT: usize = 100;
 const SAMPLES: usize = 5;
@@ -24,7 +24,7 @@ const INSPECTIONS: [&[&str]; 2] = [&["status", "--check"], &["doctor"]];
 
 #[test]
 fn every_command_completes_with_more_workers_than_fit_a_page() -> Result<()> {
-    run_every_command(8, PAGE_SIZE + 10)
+    run_every_command(8, 3 * PAGE_SIZE)
 }
 
 /// Inspects the cluster with `few` workers too, for comparison.
