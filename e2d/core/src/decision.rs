@@ -4,4 +4,5 @@ pub mod action;
 pub mod reason;
 pub mod report;
 pub mod safety;
+pub mod step;
 pub(crate) mod verdict;

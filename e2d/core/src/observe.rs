@@ -2,6 +2,7 @@
 //!
 //! Observations are timestamped. `None` means not observed, and no decision may treat it as an answer.
 
+mod branches;
 mod cloud;
 mod copies;
 mod crashes;
@@ -16,6 +17,8 @@ mod policy;
 mod startup_check;
 mod store;
 
+pub(crate) use branches::Branching;
+pub use branches::{BackupComparison, Finding, Proof, StoredBranches};
 pub(crate) use cloud::Unproved;
 pub use cloud::{Cloud, InstanceState};
 pub(crate) use copies::{FencedProcess, Processes, ServingProcess};
@@ -25,6 +28,7 @@ pub use epoch_end::{Challenge, EpochEnd, LivenessRecord};
 pub(crate) use epoch_end::{Comparison, LivenessSeen};
 pub(crate) use etcd::parse_node_suffix;
 pub use etcd::{Etcd, ExitCause, Gate, HashAgreement, Member, PortGate, Process, Status};
+pub(crate) use extension::BlockedPort;
 pub use extension::{AgentRole, BackupLoss};
 pub use maintenance::{Defragmented, MaintenanceState};
 pub use peer::Peer;

@@ -4,11 +4,14 @@
 //! an ordered list of decisions, and the first that is not idle wins. A decision is one file with `consider(&World) ->
 //! Verdict`. Decisions never call each other; shared code is in the `query` and `step` modules.
 //!
+//! [`schedule`] adds the decisions whose steps and waits the released types cannot express.
+//!
 //! Planning is stateless: the same world always gives the same plan.
 
 pub mod adopt;
 pub mod bootstrap;
 pub mod bootstrap_vote;
+mod branch;
 pub mod claim;
 pub mod clone;
 pub mod defrag;
@@ -44,6 +47,7 @@ pub use crate::protocol::step::{republish, resync};
 use crate::decision::action::{Action, Kind};
 use crate::decision::reason::Reason;
 use crate::decision::report::{Line, Report};
+use crate::decision::step::{Step, Wait};
 use crate::observe::{Gate, World};
 use crate::protocol::query::deltas::DeltaStream;
 use crate::state::local_state::Phase;
@@ -145,6 +149,27 @@ impl Plan {
         let actions = [&self.node, &self.members, &self.backup, &self.drill];
         TRACKS.into_iter().zip(actions).filter_map(|(track, action)| Some((track, action.as_ref()?)))
     }
+}
+
+/// A [`Plan`], and the decisions that can grow.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Schedule {
+    pub plan: Plan,
+    /// The next step. Steps run one at a time, beside the plan's actions, and also while e2d is shutting down.
+    pub step: Option<Step>,
+    pub waits: Vec<Wait>,
+}
+
+/// Plans everything, for a driver that has called [`World::enable_branches`].
+#[must_use]
+pub fn schedule(world: &World) -> Schedule {
+    let (step, waits) = match branch::consider(world) {
+        Some(Ok(step)) => (Some(step), Vec::new()),
+        Some(Err(wait)) => (None, vec![wait]),
+        None => (None, Vec::new()),
+    };
+    Schedule { plan: plan(world), step, waits }
 }
 
 /// Plans the next action of each track, and the node state to gossip.

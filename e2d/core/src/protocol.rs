@@ -3,6 +3,7 @@
 
 pub mod audit;
 pub mod backlog;
+pub mod branches;
 pub mod cloud;
 pub mod copies;
 pub mod divergence;
@@ -12,6 +13,7 @@ pub mod ingest;
 pub mod lifecycle;
 pub mod liveness;
 pub mod names;
+pub mod peer_port;
 mod port_gate;
 pub mod prefetch;
 pub(crate) mod query;

@@ -1,5 +1,6 @@
 //! The extension point of [`World`], whose public fields are fixed by the released API. New observations go here.
 
+use super::branches::Branching;
 use super::copies::Copies;
 use super::names::Names;
 use super::{Version, World};
@@ -15,6 +16,8 @@ pub(crate) struct Extension {
     pub(crate) peers: BTreeMap<NodeId, NodeDetails>,
     pub(super) names: Names,
     pub(crate) copies: Copies,
+    /// `None` unless the driver applies the steps of `plan::schedule`.
+    pub(crate) branching: Option<Branching>,
     /// When e2d was asked to shut down.
     pub(crate) stopping_since: Option<Moment>,
     /// The highest revision in any of a cluster's backups at the last poll, whether or not it can be restored.
@@ -31,8 +34,19 @@ pub(crate) struct Extension {
     pub(crate) awaits_snapshot_since: Option<Moment>,
     /// When the recent snapshots would have been taken, had they kept the shortest regular interval.
     pub(crate) snapshots_paced_until: Moment,
+    /// The last learner's peer port that this node could not connect to.
+    pub(crate) blocked_port: Option<BlockedPort>,
     /// `None` unless this process is an agent.
     pub(crate) agent: Option<AgentRole>,
+}
+
+/// Consecutive failures to connect to a peer URL, from `since` to `at`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct BlockedPort {
+    pub(crate) url: String,
+    pub(crate) error: String,
+    pub(crate) since: Moment,
+    pub(crate) at: Moment,
 }
 
 /// The role of an agent, which backs up an etcd that it does not run. It does not depend on etcd's leader.

@@ -1,7 +1,7 @@
 //! Fills a free member slot: adds a learner, then promotes it (S5, S10).
 //!
 //! The leader adds a learner for an empty node and publishes an invitation. A learner that does not start, or stalls,
-//! is removed.
+//! is removed. One whose peer port is blocked is removed once a spare can take its place.
 
 pub use crate::protocol::query::membership::invitation;
 
@@ -11,10 +11,14 @@ use crate::decision::reason::Reason;
 use crate::decision::safety::{self, address};
 use crate::decision::verdict::Verdict;
 use crate::observe::{Member, World};
+use crate::protocol::peer_port;
 use crate::protocol::query::{health, roster, zones};
 use crate::state::local_state::Phase;
 use crate::state::node_state::NodeState;
 use std::time::Duration;
+
+/// Long enough for a firewall rule that is added when a machine boots.
+const BLOCKED_PORT_TIMEOUT: Duration = Duration::from_mins(1);
 
 /// Promotes the current learner, or removes it if it is stuck. If there is none and a member slot is free, adds a spare
 /// node as a learner.
@@ -26,6 +30,9 @@ pub fn consider(world: &World) -> Verdict {
     let Some(members) = world.members() else { return Verdict::Idle };
 
     if let Some(learner) = members.iter().find(|member| member.learner) {
+        if let Some(removal) = replace_blocked(world, members) {
+            return removal;
+        }
         return if learner.has_started() { promote(world, members, learner) } else { unstarted(world, learner) };
     }
 
@@ -50,7 +57,19 @@ fn candidate<'a>(world: &'a World, members: &[Member]) -> Option<(NodeId, &'a No
     let spares = roster::spares(world, members).into_iter();
     // A node that failed to join goes last.
     let invitations = |node: NodeId| world.sponsored.values().filter(|(whose, _)| *whose == node).count();
-    spares.min_by_key(|(node, _)| (invitations(*node), zones::count_in_zone(world, members, *node), *node))
+    spares.min_by_key(|(node, state)| {
+        let was_blocked = peer_port::was_blocked(world, &state.peer_url);
+        (was_blocked, invitations(*node), zones::count_in_zone(world, members, *node), *node)
+    })
+}
+
+/// Without a spare, the learner stays, and joins as soon as its port is open.
+fn replace_blocked(world: &World, members: &[Member]) -> Option<Verdict> {
+    let (learner, error) = peer_port::blocked_for(world, BLOCKED_PORT_TIMEOUT)?;
+    candidate(world, members)?;
+
+    let because = format!("the leader cannot connect to {}: {error}", learner.peer_url);
+    Some(Verdict::Act(Action::Remove(safety::prove_stalled(learner, because)?)))
 }
 
 /// Waits for a learner that has not started, or removes it if its node was replaced or it timed out.

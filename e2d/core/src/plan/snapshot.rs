@@ -7,7 +7,7 @@ use crate::decision::action::Action;
 use crate::decision::reason::Reason;
 use crate::decision::verdict::Verdict;
 use crate::observe::{StoreView, World};
-use crate::protocol::copies;
+use crate::protocol::branches;
 use crate::protocol::query::backup;
 use crate::state::lineage::Lineage;
 use crate::state::local_state::Membership;
@@ -20,12 +20,6 @@ pub fn consider(world: &World) -> Verdict {
         return Verdict::Wait(reason);
     }
 
-    // Followers report this too. An unreadable store has its own report.
-    let has_backups = !world.policy.archive_interval.is_zero() && world.store_view().is_some();
-    if has_backups && copies::is_check_pending(world) {
-        return Verdict::Wait(Reason::Settling);
-    }
-
     if !backup::is_writer(world) || world.status().is_none() {
         return Verdict::Idle;
     }
@@ -33,7 +27,7 @@ pub fn consider(world: &World) -> Verdict {
     let Some(view) = world.store_view() else { return Verdict::Idle };
 
     if backup::is_snapshot_due(world) {
-        return Verdict::Act(Action::Archive);
+        return if branches::may_write(world) { Verdict::Act(Action::Archive) } else { Verdict::Idle };
     }
 
     let Some((stored, _)) = &view.lineage else { return on_missing_lineage(view, &membership) };

@@ -8,7 +8,7 @@ use crate::decision::action::{Action, StopReason};
 use crate::decision::reason::Reason;
 use crate::decision::verdict::Verdict;
 use crate::observe::World;
-use crate::protocol::copies;
+use crate::protocol::branches;
 use crate::protocol::query::health;
 use crate::state::node_state::EtcdState;
 use std::collections::BTreeSet;
@@ -23,7 +23,7 @@ const FOLLOWER_TIMEOUT: Duration = Duration::from_secs(1);
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
     match (world.stopping, world.runs()) {
-        (true, Some(_)) if awaits_followers(world) || copies::delays_stop(world) => Verdict::Wait(Reason::Settling),
+        (true, Some(_)) if awaits_followers(world) || branches::delays_stop(world) => Verdict::Wait(Reason::Settling),
         (true, Some(_)) => Verdict::Act(Action::Stop { why: StopReason::Shutdown }),
         (true, None) => Verdict::Wait(Reason::Stopping),
         (false, _) => Verdict::Idle,

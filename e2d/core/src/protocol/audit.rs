@@ -6,6 +6,7 @@
 use crate::base::id::{ClusterId, Revision};
 use crate::base::time::Moment;
 use crate::observe::{BackupLoss, Version, World};
+use crate::protocol::branches;
 use crate::protocol::query::backup;
 use crate::state::local_state::Membership;
 
@@ -20,12 +21,14 @@ pub struct Duty {
     pub expected: Revision,
     /// When this process last finished a snapshot. A change calls for an audit at once.
     pub snapshot_at: Option<Moment>,
+    /// When this process last compared etcd with the backups. A change also calls for an audit.
+    pub compared_at: Option<Moment>,
 }
 
 /// Returns what to audit; `None` unless this node writes the backups, and the epoch has had one.
 #[must_use]
 pub fn duty(world: &World) -> Option<Duty> {
-    if !backup::is_writer(world) {
+    if !backup::is_writer(world) || !branches::may_write(world) {
         return None;
     }
     let membership = world.state.place?;
@@ -38,7 +41,9 @@ pub fn duty(world: &World) -> Option<Duty> {
     let missing = loss(world).map(|loss| loss.expected);
     let expected = [listed, taken, uploaded, missing].into_iter().flatten().max()?;
 
-    Some(Duty { membership, expected, snapshot_at: world.archived.map(|snapshot| snapshot.at) })
+    let snapshot_at = world.archived.map(|snapshot| snapshot.at);
+    let compared_at = branches::state(world).and_then(|state| Some(state.comparison.as_ref()?.at));
+    Some(Duty { membership, expected, snapshot_at, compared_at })
 }
 
 impl World {

@@ -1,15 +1,17 @@
-//! Finds, through the backup store, a copy of a named member that gossip cannot reach (S31).
+//! Finds, through the backup store, a copy of a member that gossip cannot reach (S31, S32).
 //!
-//! A copy has the member's name and node ID, so it looks like a restart. Each process that has quorum therefore registers
-//! in the epoch's liveness record, and fences those that registered after it. If nobody has fenced a process within the
-//! challenge's timeout, it fences those before it, which have usually crashed. A fenced process stops etcd for as long as
-//! it runs, and keeps its data.
+//! A copy has the member's address or name, and its node ID, so it looks like a restart. Each process that has quorum
+//! therefore registers in the epoch's liveness record, and fences those that registered after it. If nobody has fenced a
+//! process within the challenge's timeout, it fences those before it, which have usually crashed.
 //!
-//! A restart must not wait for the store (S17), so a copy serves until it is fenced. It writes no backups meanwhile.
+//! A fenced process displaces no backups for as long as it runs. If it has a name, it also stops etcd, and keeps its data.
+//! A restart must not wait for the store (S17), so a copy serves until it is fenced.
 
 use crate::base::id::{BootId, NodeId};
+use crate::base::quorum;
+use crate::base::time::Moment;
 use crate::observe::{FencedProcess, LivenessRecord, LivenessSeen, Processes, ServingProcess, StorePollError, World};
-use crate::protocol::query::{challenge, membership};
+use crate::protocol::query::{challenge, health, membership};
 use std::net::SocketAddr;
 use std::time::Duration;
 
@@ -31,8 +33,9 @@ pub(super) struct Registration {
 
 pub(super) fn registration(world: &World) -> Option<Registration> {
     // A registration that is written after the recorded shutdown would make the next process wait.
-    let is_leaving = world.stopping && !delays_stop(world);
-    if !world.advertises_name() || !world.serves() || is_leaving {
+    let is_leaving = world.stopping && !super::branches::delays_stop(world);
+    let takes_part = world.advertises_name() || world.extension().branching.is_some();
+    if !takes_part || !world.serves() || is_leaving {
         return None;
     }
 
@@ -106,13 +109,38 @@ pub(super) fn observe(world: &mut World, record: Option<&LivenessRecord>) {
     copies.fenced_by = copies.fenced_by.or(fenced_by);
 }
 
-/// Returns the gossip address of the process that serves as this member instead.
+/// Returns the gossip address of the process that serves as this member instead, if that stops the local etcd.
 #[must_use]
 pub fn fenced_by(world: &World) -> Option<SocketAddr> {
-    world.extension().copies.fenced_by
+    world.extension().copies.fenced_by.filter(|_| world.advertises_name())
 }
 
-/// Returns whether this member's whole cluster may be a copy, and so must not write backups yet.
+/// Returns whether another process of this member has fenced this one.
+pub(crate) fn is_outranked(world: &World) -> bool {
+    world.extension().copies.fenced_by.is_some()
+}
+
+/// Returns whether the last poll showed a majority of this cluster's voters to be the first processes of their nodes.
+///
+/// Fewer are not enough: the copy of a member that is stopped comes first too.
+pub(crate) fn is_original(world: &World) -> bool {
+    let Some(poll) = last_poll(world).filter(|_| !is_outranked(world)) else { return false };
+
+    let boot_of = |node| match world.peers.get(&node) {
+        _ if Some(node) == world.node() => Some(world.me.boot),
+        peer => peer.map(|peer| peer.boot),
+    };
+    let is_first = |node| first_process(&poll.record, node).is_none_or(|first| Some(first.boot) == boot_of(node));
+    let originals = health::voters(world).filter(|voter| voter.node.is_none_or(is_first));
+    quorum::reached(originals.count(), health::voters(world).count())
+}
+
+/// Like [`is_original`], by a poll that started after `since`. An earlier one may precede this process's fence.
+pub(crate) fn is_original_since(world: &World, since: Moment) -> bool {
+    last_poll(world).is_some_and(|poll| poll.at >= since) && is_original(world)
+}
+
+/// Returns whether this named member's whole cluster may be a copy. A driver without branches writes no backups then.
 #[must_use]
 pub fn is_check_pending(world: &World) -> bool {
     let has_own_name = |own| membership::moved_from(world, &own).is_none();
@@ -133,7 +161,7 @@ pub fn check_error(world: &World) -> Option<&StorePollError> {
     world.epoch_end.liveness_error.as_ref()
 }
 
-/// Returns whether a graceful stop waits for the check, because a copy must not back up its last writes.
+/// Returns whether the graceful stop of a driver without branches waits for the check.
 pub(crate) fn delays_stop(world: &World) -> bool {
     let has_time = world.extension().stopping_since.is_some_and(|since| world.now.since(since) < MAX_STOP_DELAY);
     let can_finish = world.serves() && check_error(world).is_none() && last_poll(world).is_some();

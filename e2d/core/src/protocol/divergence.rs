@@ -12,6 +12,7 @@ pub use report::HashReport;
 use crate::base::id::{MemberId, NodeId, Nonce, Revision};
 use crate::base::time::Moment;
 use crate::observe::{Gate, HashAgreement, World};
+use crate::protocol::branches;
 use crate::protocol::query::backup;
 use comparison::Comparison;
 use std::time::Duration;
@@ -84,6 +85,7 @@ impl Detector {
             self.should_start_round(world, membership.member, request, interval).then_some(request)
         } else {
             self.comparison.reset();
+            world.observe_own_hash(None, false);
             world.etcd.accord = HashAgreement { alarm: world.etcd.accord.alarm, ..HashAgreement::default() };
             leader_node(world)
                 .and_then(|node| self.comparison.received(node))
@@ -137,6 +139,7 @@ impl Detector {
             self.next_round_at = world.now + RECHECK_INTERVAL;
         }
         world.etcd.accord = self.comparison.agreement(own, &others, voters, world.etcd.accord.alarm);
+        world.observe_own_hash(self.comparison.agreed_revision(own), self.comparison.differs(own));
         if backup::sees_divergence(world) {
             world.extension_mut().diverged_at = Some(world.now);
         }
@@ -147,6 +150,15 @@ impl Detector {
         if self.next_round_at == Moment::default() {
             self.schedule(world, interval, Duration::ZERO);
         }
+
+        // The backups are proved against the local member, so the others must confirm its data at that revision.
+        let is_hashed = |revision| self.own().is_some_and(|own| own.claim == next.claim && own.revision >= revision);
+        if branches::unconfirmed_revision(world)
+            .is_some_and(|revision| revision <= next.revision && !is_hashed(revision))
+        {
+            return true;
+        }
+
         if world.now < self.next_round_at {
             return false;
         }

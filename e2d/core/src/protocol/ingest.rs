@@ -4,8 +4,8 @@ use crate::base::id::{BootId, MemberId, NodeId, Revision, SnapshotId};
 use crate::base::time::Moment;
 use crate::decision::action::Kind;
 use crate::observe::{
-    Comparison, Crashes, DataDir, Defragmented, EpochEnd, ExitCause, Failure, MaintenanceState, Member, Peer, Process,
-    Seen, StorePollError, StoreView, World,
+    Branching, Comparison, Crashes, DataDir, Defragmented, EpochEnd, ExitCause, Failure, MaintenanceState, Member,
+    Peer, Process, Seen, StorePollError, StoreView, World,
 };
 use crate::protocol::query::challenge;
 use crate::protocol::startup_check::{StartupCheck, StartupReply};
@@ -199,7 +199,10 @@ impl World {
         };
 
         self.note_stored_lineage(&view);
-        self.note_lost_deltas(&view);
+        let has_new_history = self.branching_mut().is_some_and(|state| std::mem::take(&mut state.awaits_listing));
+        if !has_new_history {
+            self.note_lost_deltas(&view);
+        }
         self.note_backup_growth(&view);
 
         self.store = Some(Seen { value: view, at });
@@ -298,6 +301,9 @@ impl World {
         (self.clone_at, self.listening_since) = (None, self.now);
         self.etcd = crate::observe::Etcd::default();
         self.extension_mut().peers.clear();
+        if let Some(branching) = self.branching_mut() {
+            *branching = Branching::default();
+        }
         self.epoch_end = EpochEnd { extension: std::mem::take(self.extension_mut()), ..EpochEnd::default() };
         self.interview = None;
         (self.raised, self.promised, self.launched) = (None, None, None);
@@ -322,6 +328,9 @@ impl World {
             // Nor do the previous epoch's snapshots and deltas count for the new epoch.
             (self.archived, self.record_begins) = (None, None);
             self.extension_mut().backup_loss = None;
+            if let Some(branching) = self.branching_mut() {
+                *branching = Branching::default();
+            }
             self.upkeep = MaintenanceState { archives: self.upkeep.archives, ..MaintenanceState::default() };
         }
         if state.phase == Phase::Founding && claim(&state) != claim(&self.state) && claim(&state) == forming {
@@ -363,6 +372,7 @@ impl World {
         let empty = self.data == Some(DataDir::Empty);
         self.launched = self.state.place.map(|membership| membership.claim).filter(|_| empty);
         self.promised = None;
+        self.forget_comparison();
         self.port_gate = crate::observe::PortGate::Absent;
         self.etcd = crate::observe::Etcd { process, ..crate::observe::Etcd::default() };
         self.interview = None;

@@ -18,8 +18,9 @@ use crate::base::time::Moment;
 use crate::decision::reason::Reason;
 use crate::decision::safety;
 use crate::observe::{LivenessSeen, StorePollError, World};
+use crate::protocol::branches;
 use crate::protocol::copies::{self, Registration};
-use crate::protocol::query::{challenge, membership};
+use crate::protocol::query::{backup, challenge, membership};
 use crate::state::lineage::{Lineage, LineageState};
 use crate::state::local_state::Phase;
 use crate::state::node_details::Fingerprint;
@@ -52,6 +53,8 @@ pub struct Duty {
     pub backed_up: Revision,
     /// How often to poll the liveness record.
     pub every: Duration,
+    /// Whether each poll also reads the branch record, so that the writer notices when a copy takes over.
+    pub reads_branches: bool,
     /// The local kernel's boot ID, which a member records.
     kernel_boot: Option<Fingerprint>,
     /// For each suspect, the kernel boot ID of a node that has its address and machine ID.
@@ -97,7 +100,9 @@ pub fn duty(world: &World) -> Option<Duty> {
     // Poll faster while this node's challenge is undecided, because a restore waits for the result.
     let awaits_answers = is_challenger && is_pending(world, &[]);
     let may_be_copy = registration.is_some() && world.extension().copies.queued_since.is_some();
-    let poll_interval = if awaits_answers || may_be_copy { CHALLENGER_POLL_INTERVAL } else { MEMBER_POLL_INTERVAL };
+    let awaits_branch = branches::awaits_copy_check(world);
+    let poll_interval =
+        if awaits_answers || may_be_copy || awaits_branch { CHALLENGER_POLL_INTERVAL } else { MEMBER_POLL_INTERVAL };
 
     // Prefer the saved cluster ID, because deriving it from the lineage takes several hashes.
     let cluster = match membership {
@@ -128,6 +133,7 @@ pub fn duty(world: &World) -> Option<Duty> {
         reached,
         backed_up,
         every: poll_interval,
+        reads_branches: branches::state(world).is_some() && backup::is_writer(world),
         kernel_boot,
         successor_kernels,
         registration,
@@ -217,7 +223,7 @@ impl Duty {
 #[must_use]
 pub fn with_shutdown(world: &World, revision: Revision, stored: &LivenessRecord) -> Option<LivenessRecord> {
     let (lineage, node) = world.lineage().zip(world.node())?;
-    if copies::fenced_by(world).is_some() {
+    if copies::is_outranked(world) {
         return None;
     }
 

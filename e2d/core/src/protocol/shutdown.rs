@@ -3,9 +3,9 @@
 use crate::base::id::Revision;
 use crate::base::quorum;
 use crate::observe::World;
-use crate::protocol::copies;
 use crate::protocol::query::membership::lacks_lineage;
 use crate::protocol::query::{backup, deltas, health};
+use crate::protocol::{branches, copies};
 use crate::state::lineage::Lineage;
 use crate::state::local_state::{Membership, Phase};
 
@@ -39,6 +39,9 @@ fn served_membership(world: &World) -> Option<Membership> {
 /// Returns the last revision that this node knows to be restorable.
 #[must_use]
 pub fn backed_up(world: &World) -> Option<Revision> {
+    if branches::is_refuted(world) {
+        return None;
+    }
     if let Some(loss) = backup::loss(world) {
         return loss.restorable;
     }
@@ -56,9 +59,11 @@ pub fn snapshot_obstacle(world: &World, contradicts_deltas: bool) -> Option<&'st
         return Some("the members' data differs");
     }
 
-    // A sole voter's history is the cluster's, even after a rollback, unless it is a copy.
+    // Without branches, a sole voter's history is the cluster's even after a rollback, unless it is a copy.
     let may_have_others = health::voters(world).count() > 1 || copies::is_check_pending(world);
-    (contradicts_deltas && may_have_others).then_some("this member's data differs from the stored deltas")
+    let needs_branch = branches::state(world).is_some();
+    (contradicts_deltas && (may_have_others || needs_branch))
+        .then_some("this member's data differs from the stored deltas")
 }
 
 /// Returns whether the voters that are not known to be stopping have quorum.

@@ -17,6 +17,8 @@ use std::fmt;
 
 /// The format version of the lineage object of `e2d run`.
 pub const FORMAT: u32 = 1;
+/// Replaces [`FORMAT`] once the store has two histories of one epoch. Releases that would mix them reject it.
+pub const FORKED_FORMAT: u32 = 2;
 /// The format version of the lineage object of `e2d agent`. Releases without the agent reject it.
 pub const AGENT_FORMAT: u32 = 100;
 /// The size limit for reading the object. With five members and a full history, it is about 4 kB.
@@ -188,7 +190,7 @@ pub fn is_fenced(bounds: &[(Epoch, Revision)], epoch: Epoch, revision: Revision)
 /// The lineage object: a cluster's current epoch and members, as recorded in the backup store.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Lineage {
-    /// [`FORMAT`] or [`AGENT_FORMAT`].
+    /// [`FORMAT`], [`FORKED_FORMAT`] or [`AGENT_FORMAT`].
     pub format: u32,
     pub lineage: LineageId,
     /// Incremented by each write of this object.
@@ -223,7 +225,7 @@ pub enum DecodeError {
     TooLarge(usize),
     #[error("cannot parse the lineage object: {0}")]
     Malformed(String),
-    #[error("the lineage object has format {0}, but this version supports format {FORMAT}; upgrade e2d")]
+    #[error("the lineage object has format {0}, but this version supports formats up to {FORKED_FORMAT}; upgrade e2d")]
     UnknownFormat(u32),
     #[error("the lineage object is inconsistent: {0}")]
     Inconsistent(&'static str),
@@ -372,7 +374,7 @@ impl Lineage {
         }
         let malformed = |error: serde_json::Error| DecodeError::Malformed(error.to_string());
         let Format { format } = serde_json::from_slice(bytes).map_err(malformed)?;
-        if format != FORMAT && format != AGENT_FORMAT {
+        if ![FORMAT, FORKED_FORMAT, AGENT_FORMAT].contains(&format) {
             return Err(DecodeError::UnknownFormat(format));
         }
         let object: Object = serde_json::from_slice(bytes).map_err(malformed)?;
@@ -452,8 +454,8 @@ pub(crate) mod tests {
     /// S22: an object written by a newer e2d is rejected rather than partly interpreted.
     #[test]
     fn unknown_format_is_rejected_before_other_fields_are_parsed() {
-        let error = Lineage::decode(br#"{"format":2,"epoch":"seven"}"#).unwrap_err();
-        assert_eq!(error, DecodeError::UnknownFormat(2));
+        let error = Lineage::decode(br#"{"format":3,"epoch":"seven"}"#).unwrap_err();
+        assert_eq!(error, DecodeError::UnknownFormat(3));
         assert!(matches!(Lineage::decode(b"not json"), Err(DecodeError::Malformed(_))));
         assert!(matches!(Lineage::decode(&vec![b' '; MAX_SIZE_BYTES + 1]), Err(DecodeError::TooLarge(_))));
     }

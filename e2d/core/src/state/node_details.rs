@@ -4,6 +4,7 @@
 //! it, and publishes none. Append new fields, with a default that encodes as zero.
 
 use crate::base::id::{Digest, NodeId};
+use crate::state::branches::BranchId;
 use crate::state::node_state::NodeState;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -62,6 +63,12 @@ pub struct NodeDetails {
     /// The live nodes at the addresses of this node's seeds. `None` if it has no seed but itself, or if a gossip key or
     /// pool already keeps other clusters out.
     pub reached_seeds: Option<BTreeSet<NodeId>>,
+    /// Whether the node begins a branch, and proves the backups, when it becomes their writer.
+    pub proves_backups: bool,
+    /// The branch that the node's cluster writes. It is never saved to disk, so that a copy of the disks lacks it.
+    pub branch: Option<BranchId>,
+    /// Whether the backups are proved to be etcd's. Only the node that writes them sets this.
+    pub are_backups_proved: Option<bool>,
 }
 
 impl NodeDetails {

@@ -90,6 +90,18 @@ impl Comparison {
         self.mine.as_ref().is_none_or(|mine| others.iter().all(|(_, node)| answers(mine, node)))
     }
 
+    /// Returns the revision of the current round, if a member's hash was the majority's in it.
+    pub(super) fn agreed_revision(&self, member: MemberId) -> Option<Revision> {
+        let mine = self.mine.as_ref()?;
+        let was_compared = self.compared_in_round.get(&member) == Some(&mine.round);
+        (was_compared && !self.differs(member)).then_some(mine.revision)
+    }
+
+    /// Returns whether a member's hash differed from the majority's when it was last compared.
+    pub(super) fn differs(&self, member: MemberId) -> bool {
+        self.mismatches.contains_key(&member)
+    }
+
     pub(super) fn has_mismatch(&self) -> bool {
         self.split_rounds > 0 || !self.mismatches.is_empty()
     }

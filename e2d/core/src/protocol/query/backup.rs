@@ -4,6 +4,7 @@ use crate::base::id::{NodeId, Revision};
 use crate::decision::reason::Reason;
 use crate::decision::safety;
 use crate::observe::{AgentRole, BackupLoss, Seen, SnapshotInfo, StoreView, World};
+use crate::protocol::branches;
 use crate::state::local_state::Membership;
 use crate::state::node_state::StoreState;
 use std::time::Duration;
@@ -108,11 +109,12 @@ pub(crate) fn sees_divergence(world: &World) -> bool {
     agreement.is_split || agreement.strays.iter().copied().any(is_member)
 }
 
-/// Returns whether the store has lost backups since the last snapshot, or a diverged member may have written some.
+/// Returns whether the store has lost backups since the last snapshot, or has some that cannot be proved, or a diverged
+/// member may have written some.
 fn needs_repair(world: &World) -> bool {
     let lost_at = loss(world).map(|loss| loss.at);
     let diverged_at = if sees_divergence(world) { None } else { world.extension().diverged_at };
-    let Some(damaged_at) = lost_at.max(diverged_at) else { return false };
+    let Some(damaged_at) = lost_at.max(diverged_at).max(branches::lacked_checksums_at(world)) else { return false };
 
     world.archived.is_none_or(|last| last.at <= damaged_at && world.now.since(last.at) >= REPAIR_SNAPSHOT_GAP)
 }

@@ -5,8 +5,8 @@
 
 use crate::base::id::Revision;
 use crate::observe::World;
-use crate::protocol::copies;
 use crate::protocol::query::backup;
+use crate::protocol::{branches, copies};
 use crate::state::local_state::Membership;
 use std::time::Duration;
 
@@ -25,7 +25,7 @@ pub struct DeltaStream {
 /// Returns the delta stream that this node should write continuously; `None` unless it is the backup writer.
 #[must_use]
 pub fn stream_to_write(world: &World) -> Option<DeltaStream> {
-    if !backup::is_writer(world) || copies::is_check_pending(world) {
+    if !backup::is_writer(world) || !branches::may_write(world) {
         return None;
     }
     stream_to_flush(world).or_else(|| first_stream(world))
@@ -41,8 +41,8 @@ fn first_stream(world: &World) -> Option<DeltaStream> {
 impl World {
     /// Notes etcd's revision before an epoch's first snapshot starts. Call it before each plan.
     pub fn track_first_snapshot(&mut self) {
-        let awaits_snapshot =
-            backup::is_writer(self) && recorded_epoch(self).is_some() && stream_to_flush(self).is_none();
+        let writes = backup::is_writer(self) && branches::may_write(self);
+        let awaits_snapshot = writes && recorded_epoch(self).is_some() && stream_to_flush(self).is_none();
         if !awaits_snapshot {
             self.extension_mut().awaits_snapshot_since = None;
             return;

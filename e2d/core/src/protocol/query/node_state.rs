@@ -3,6 +3,7 @@
 use crate::base::id::Nonce;
 use crate::decision::action::Kind;
 use crate::observe::{DataDir, ExitCause, Gate, OtherBackups, Process, World};
+use crate::protocol::branches;
 use crate::protocol::query::{backup, membership, store};
 use crate::state::epoch_end::AfterPause;
 use crate::state::lineage::LineageState;
@@ -94,7 +95,13 @@ pub fn own_state(world: &World) -> NodeState {
 /// Returns the details to gossip with [`own_state`].
 #[must_use]
 pub fn own_details(world: &World) -> NodeDetails {
+    let has_backups = world.policy.has_store && !world.policy.archive_interval.is_zero();
+    let branching = branches::state(world).filter(|_| has_backups);
+
     NodeDetails {
+        proves_backups: branching.is_some(),
+        branch: branches::own(world),
+        are_backups_proved: branching.filter(|_| backup::is_writer(world)).and_then(|state| state.is_proved),
         is_stopping: world.stopping,
         sees_divergence: backup::sees_divergence(world),
         sees_backup_loss: backup::loss(world).is_some(),

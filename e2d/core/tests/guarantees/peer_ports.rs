@@ -1,0 +1,47 @@
+//! S10: a learner that sends Raft traffic, but whose peer port the leader cannot reach.
+
+use crate::planned::removal;
+use crate::worlds::{NOW, add_peer, ago, empty_state, healthy_leader, name, node, url};
+use e2d_core::base::id::MemberId;
+use e2d_core::observe::{Member, World};
+use e2d_core::protocol::peer_port;
+use std::time::Duration;
+
+const LEARNER: MemberId = MemberId(0x1ea2);
+
+fn blocked_for(seconds: u64) -> World {
+    let mut world = healthy_leader(3);
+    world.policy.size = 5;
+    let learner = Member { id: LEARNER, name: name(node(4)), peer_url: url(4), more_urls: vec![], learner: true };
+    world.etcd.members.as_mut().unwrap().value.push(learner);
+    world.etcd.heard.insert(LEARNER, NOW);
+
+    for second in (0..=seconds).rev() {
+        world.now = ago(second);
+        world.observe_peer_port(url(4), Err("no answer".into()));
+    }
+    world
+}
+
+fn with_spare(mut world: World) -> World {
+    add_peer(&mut world, 5, empty_state(5, node(5)), Duration::from_mins(10));
+    world
+}
+
+#[test]
+fn a_blocked_port_is_reported_until_a_connection_succeeds() {
+    assert_eq!(peer_port::blocked_learner(&blocked_for(5)), None);
+
+    let mut world = blocked_for(15);
+    assert_eq!(peer_port::blocked_learner(&world).map(|(learner, _)| learner.id), Some(LEARNER));
+
+    world.observe_peer_port(url(4), Ok(()));
+    assert_eq!(peer_port::blocked_learner(&world), None);
+}
+
+#[test]
+fn the_learner_is_removed_after_a_minute_if_a_spare_waits() {
+    assert_eq!(removal(&with_spare(blocked_for(61))), Some(LEARNER));
+    assert_eq!(removal(&with_spare(blocked_for(50))), None);
+    assert_eq!(removal(&blocked_for(600)), None);
+}
