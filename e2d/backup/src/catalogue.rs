@@ -3,14 +3,18 @@
 //! Nothing is omitted silently (S2). An unreachable store or a failed listing is an error. A single unreadable
 //! object, such as another user's file, does not fail the listing: its snapshot appears as unreadable or unverified,
 //! with the reason. Corrupt, unsupported and incomplete snapshots are listed as such.
+//!
+//! [`Contents`] has only the live history of each epoch. [`Reader::other_histories`] has the remaining snapshots.
 
 mod deltas;
+mod histories;
 mod list;
 mod objects;
 mod reader;
 
 pub use reader::Reader;
 
+use crate::branches;
 use crate::delta::Stream;
 use crate::keys::Keys;
 use crate::snapshot::{Check, Drill, SnapshotName, StoredSnapshot};
@@ -139,12 +143,12 @@ impl Contents {
 /// Reads the catalogue once. Fetches each snapshot's manifest and verification result, 16 snapshots at a time, for the
 /// newest 20,000 snapshots.
 pub async fn read(store: &Arc<dyn Store>, keys: &Keys) -> Result<Contents, StoreError> {
-    Reader::new(store.clone(), keys.clone(), MAX_SNAPSHOTS).read().await
+    Reader::of_all(store.clone(), keys.clone()).read().await
 }
 
 /// Like [`read`], but lists neither the deltas nor Go e2d's backups.
 pub async fn read_snapshots(store: &Arc<dyn Store>, keys: &Keys) -> Result<Contents, StoreError> {
-    Reader::new(store.clone(), keys.clone(), MAX_SNAPSHOTS).snapshots().await
+    Reader::of_all(store.clone(), keys.clone()).snapshots().await
 }
 
 /// Returns the newest restorable snapshot of an epoch, verified or not, and this lineage's newer damaged ones, newest
@@ -157,7 +161,8 @@ pub async fn newest(
     lineage: LineageId,
     epoch: Epoch,
 ) -> Result<(Option<ListedSnapshot>, Vec<DamagedSnapshot>), StoreError> {
-    let found = list::snapshots(store, &SnapshotName::epoch_prefix(epoch), MAX_SKIPPED + 1).await?;
+    let record = branches::read(store).await?;
+    let found = list::snapshots(store, &SnapshotName::epoch_prefix(epoch), MAX_SKIPPED + 1, &record.branches).await?;
     let mut contents = Contents::default();
     let mut newest = None;
     for (name, parts) in found.named.iter().rev() {
@@ -166,6 +171,7 @@ pub async fn newest(
             objects = Objects::read(store, *name, wanted).await?;
         }
         objects.classify_into(&mut contents, keys, *name, parts);
+        contents.keep_history(&record.branches, store.selected_branch());
         newest = contents.archives.pop().filter(|listed| listed.archive.manifest.lineage == lineage);
         if newest.is_some() {
             break;

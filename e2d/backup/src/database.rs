@@ -20,6 +20,7 @@ pub use record::{Change, KeyValue, Position, Record};
 pub use since::Since;
 
 use crate::bolt::{Bolt, BoltError, Bucket, ReachedPages};
+use crate::checksum::{Checksum, KeyIndex};
 use e2d_core::base::id::Revision;
 use std::collections::BTreeMap;
 use std::io::{Read, Seek};
@@ -81,7 +82,23 @@ impl<R: Read + Seek> Database<R> {
     /// Fails on a page that is out of bounds, referenced twice or unsorted, and on a record or entry that etcd could
     /// not have written.
     pub fn facts(&mut self) -> Result<Facts, DatabaseError> {
+        Ok(self.facts_and_checksum()?.0)
+    }
+
+    /// Like [`Self::facts`], with the checksum of the keys at the latest revision.
+    pub fn facts_and_checksum(&mut self) -> Result<(Facts, Checksum), DatabaseError> {
         facts::read(self)
+    }
+
+    /// Indexes the live keys at a revision, which gives their checksum.
+    pub fn index_at(&mut self, revision: Revision) -> Result<KeyIndex, DatabaseError> {
+        let (oldest, newest) = self.revisions()?;
+        if !(oldest..=newest).contains(&revision) {
+            return Err(DatabaseError::NotHeld { asked: revision, oldest, newest });
+        }
+
+        let reached = self.reached.clone();
+        Ok(facts::keyspace(self, reached, revision)?.index)
     }
 
     /// Iterates over the records at or after a revision. Records removed by compaction are missing.

@@ -2,7 +2,9 @@
 
 pub mod auth;
 pub mod bolt;
+pub mod branches;
 pub mod catalogue;
+pub mod checksum;
 pub mod choice;
 pub mod contract;
 pub mod database;

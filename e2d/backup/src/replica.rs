@@ -29,10 +29,11 @@ use crate::restorable::Auditor;
 use crate::retention::{PrunableBackups, Pruner};
 use crate::snapshot::SnapshotName;
 use crate::store::{Condition, Key, Object, Store, StoreError, Version};
-use crate::{lineage, secrets};
+use crate::{branches, lineage, secrets};
 use camino::Utf8PathBuf;
 use e2d_core::base::id::{LineageId, NodeId, Nonce};
 use e2d_core::protocol::retention::Rules;
+use e2d_core::state::branches::{BranchId, Branches};
 use e2d_core::state::lineage::Lineage;
 use e2d_core::state::node_details::Fingerprint;
 use jiff::Timestamp;
@@ -80,6 +81,28 @@ impl Route {
             auditor,
             aliases: Mutex::default(),
         })
+    }
+
+    /// Copies the branch record, unless the replica's is as recent.
+    ///
+    /// Only live backups are copied, so a replica needs the record only once the source has discarded some. Until then,
+    /// one that refuses overwrites may keep an older record.
+    async fn copy_branches(&self, source: &Branches) -> Result<(), StoreError> {
+        let last_id = |record: &Branches| record.all().last().map(|branch| branch.id);
+        if source.all().is_empty() {
+            return Ok(());
+        }
+
+        let copy = branches::read(&*self.replica.store).await?;
+        if copy.branches == *source || last_id(&copy.branches) > last_id(source) {
+            return Ok(());
+        }
+
+        let has_same_forks = fork_ids(&copy.branches) == fork_ids(source);
+        match branches::write(&*self.replica.store, source, copy.version.as_ref()).await {
+            Err(_) if has_same_forks => Ok(()),
+            written => written.map(drop),
+        }
     }
 
     /// Reads the replica's lineage object, and fails if it is another lineage's.
@@ -160,8 +183,12 @@ impl Copier {
             });
         }
 
-        let replica_contents = self.pruner.snapshots(&replica.store, &replica.keys).await?;
+        let mut replica_contents = self.pruner.snapshots(&replica.store, &replica.keys).await?;
         let source_contents = self.source.snapshots().await?;
+
+        // The replica may not know yet that the source has discarded some of its backups.
+        let record = self.source.branches().branches.clone();
+        replica_contents.keep_history(&record, None);
 
         let replica_lineage = self.route.marker(lineage.lineage).await?.lineage;
         match replica_lineage {
@@ -192,7 +219,10 @@ impl Copier {
 
         let failure_counts = self.failed_copies();
         let is_out_of_attempts = |name| failure_counts.get(&name).is_some_and(|count| *count >= MAX_COPY_ATTEMPTS);
-        Ok(Plan::new(lineage, object.bytes, &source_contents, &replica_contents, &self.route, now, is_out_of_attempts))
+        let mut plan =
+            Plan::new(lineage, object.bytes, &source_contents, &replica_contents, &self.route, now, is_out_of_attempts);
+        plan.branches = record;
+        Ok(plan)
     }
 
     /// Marks an empty store as this lineage's replica, which must precede any copy. Later it updates the replica's
@@ -206,6 +236,7 @@ impl Copier {
         if plan.lineage.is_agent() {
             lineage::guard_replica(&*self.route.replica.store).await?;
         }
+        self.route.copy_branches(&plan.branches).await?;
         if !marker.is_outdated(plan) {
             return Ok(());
         }
@@ -273,6 +304,10 @@ impl Copier {
 fn decode(side: &KeyedStore, object: &Object) -> Result<Lineage, ReplicaError> {
     let decoded = Lineage::decode(&object.bytes).map(|(lineage, _)| lineage);
     decoded.map_err(|error| ReplicaError::Unreadable { store: side.store.describe(), reason: error.to_string() })
+}
+
+fn fork_ids(record: &Branches) -> Vec<BranchId> {
+    record.forks().map(|fork| fork.id).collect()
 }
 
 fn nonce() -> Nonce {

@@ -4,9 +4,14 @@
 //! more. See `docs/design/adr/0031-backup-audit.md`.
 
 mod auditor;
+mod last_backup;
+mod links;
 
 pub use auditor::{Audit, Auditor, Depth};
+pub use last_backup::{LastBackup, checksum_at};
+pub use links::Links;
 
+use crate::branches;
 use crate::catalogue::{Contents, ListedSnapshot};
 use crate::choice::{SelectionCriteria, Trust};
 use crate::delta::{self, Chain, Stream};
@@ -14,6 +19,7 @@ use crate::keys::Keys;
 use crate::liveness;
 use crate::store::{Store, StoreError};
 use e2d_core::base::id::Revision;
+use e2d_core::state::branches::Branches;
 use e2d_core::state::lineage::Lineage;
 
 /// Revisions that were backed up, but that a restore cannot reach.
@@ -98,17 +104,22 @@ pub async fn last_written(
 ) -> Result<Revision, StoreError> {
     let names = delta::list_usable(store, keys, stream, after).await?;
     let last_delta = names.last_key_value().map_or(after, |(name, _)| name.last);
-    Ok(last_delta.max(last_recorded(store, contents, stream).await?))
+    let record = branches::read(store).await?;
+    Ok(last_delta.max(last_recorded(store, contents, &record.branches, stream).await?))
 }
 
-/// Returns the highest revision for which there is evidence other than a delta: the record of a graceful shutdown, or
-/// the name of a snapshot whose manifest is damaged.
+/// Returns the highest revision for which there is evidence other than a delta: the record of a graceful shutdown or
+/// of a branch, or the name of a snapshot whose manifest is damaged.
 pub(crate) async fn last_recorded(
     store: &dyn Store,
     contents: &Contents,
+    branches: &Branches,
     stream: Stream,
 ) -> Result<Revision, StoreError> {
+    // The liveness record does not say which history a member stopped in.
+    let has_one_history = !branches.has_forked(stream.epoch, stream.cluster) && store.selected_branch().is_none();
     let at_shutdown = match liveness::update(store, stream, |_| None).await {
+        Ok(_) if !has_one_history => Revision(0),
         Ok(record) => record.restorable_revision,
         // Credentials that only restore need no access to the liveness record.
         Err(error) if error.is_object_specific() => Revision(0),
@@ -117,5 +128,6 @@ pub(crate) async fn last_recorded(
 
     let without_manifest = contents.damaged.iter().filter(|damaged| damaged.archive.is_none());
     let names = without_manifest.map(|damaged| damaged.name).filter(|name| name.epoch == stream.epoch);
-    Ok(names.map(|name| name.revision).fold(at_shutdown, Revision::max))
+    let reached = branches::history_in(store, branches, stream).reached();
+    Ok(names.map(|name| name.revision).fold(at_shutdown.max(reached), Revision::max))
 }

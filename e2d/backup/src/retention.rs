@@ -1,7 +1,7 @@
 //! Finds and deletes expired backups, by the rules of [`e2d_core::protocol::retention`].
 //!
 //! Only backups proven to belong to this lineage are touched: snapshots by their manifest, deltas by their etcd
-//! cluster ID. The manifest is deleted last, so a snapshot left by an interrupted prune is listed as corrupt and
+//! cluster ID. Those of another history than the live one never expire. The manifest is deleted last, so a snapshot left by an interrupted prune is listed as corrupt and
 //! deleted on the next run.
 
 mod clock;
@@ -10,6 +10,7 @@ mod scan;
 
 pub use pruner::Pruner;
 
+use crate::branches;
 use crate::catalogue::{Contents, ListedSnapshot};
 use crate::delta::{DeltaName, Stream, key_locations, list_packs};
 use crate::lineage;
@@ -17,6 +18,7 @@ use crate::snapshot::{Part, SnapshotName, StoredSnapshot};
 use crate::store::{Key, LIST_LIMIT, Store, StoreError};
 use e2d_core::base::id::{Epoch, Revision, SnapshotId};
 use e2d_core::protocol::retention::{DeltaEntry, Retention, Rules, SnapshotEntry};
+use e2d_core::state::branches::{Branches, Origin};
 use e2d_core::state::epoch_log::EpochLog;
 use e2d_core::state::lineage::Lineage;
 use jiff::Timestamp;
@@ -82,7 +84,11 @@ async fn find_from(
     let snapshots = retention_candidates(contents, lineage);
     let log = if lineage.is_agent() { lineage::read_epoch_log(store).await? } else { EpochLog::default() };
     let retention = Retention::new(&snapshots, lineage, &log, now, rules);
-    let expired: BTreeSet<SnapshotId> = retention.expired_snapshots().into_iter().collect();
+    let record = branches::read(store).await?.branches;
+    let mut expired: BTreeSet<SnapshotId> = retention.expired_snapshots().into_iter().collect();
+    for base in contents.archives.iter().filter(|listed| is_base_of_other_history(listed, &record)) {
+        expired.remove(&base.archive.id);
+    }
 
     // Keep a snapshot whose verification result is unreadable, because the snapshot may be intact.
     let readable = contents.archives.iter().filter(|listed| listed.unread.is_none()).map(|listed| &listed.archive);
@@ -116,7 +122,9 @@ async fn find_from(
         // fresh listing.
         let has_data_key = || data_keys.iter().any(|(owner, _)| *owner == stream);
         if stream == current || !cursor.is_empty || has_data_key() {
-            to_delete.segments.extend(cursor.scan(store, stream, &recent, &is_expired).await?);
+            let history = branches::history_in(store, &record, stream);
+            let is_prunable = |name: &DeltaName| is_expired(name) && history.contains(name.writer, name.last);
+            to_delete.segments.extend(cursor.scan(store, stream, &recent, is_prunable).await?);
         }
     }
 
@@ -132,6 +140,14 @@ async fn find_from(
 
     to_delete.remains = abandoned_uploads(contents, &snapshots, lineage);
     Ok(to_delete)
+}
+
+/// Returns whether the deltas that a divergence has left behind follow this snapshot.
+fn is_base_of_other_history(listed: &ListedSnapshot, record: &Branches) -> bool {
+    let mut divergences = record.forks().filter(|fork| fork.origin == Origin::Diverged);
+    divergences.any(|fork| {
+        Stream { epoch: fork.epoch, cluster: fork.cluster } == listed.stream() && fork.from == listed.revision()
+    })
 }
 
 /// Returns the delta streams that are known to belong to a lineage.

@@ -23,10 +23,10 @@ mod temp_file;
 mod write;
 
 pub use check::{
-    Check, CheckError, DatabaseSummary, Drill, DrillResult, DrillTimings, Outcome, check, check_written, mark_damaged,
-    read_back, record_check, record_drill,
+    Check, CheckError, DatabaseSummary, Drill, DrillResult, DrillTimings, Examined, Outcome, check, check_written,
+    examine, mark_damaged, read_back, record_check, record_drill, record_examined, recorded_checksum,
 };
-pub(crate) use check::{MAX_CHECK_BYTES, truncate_reason};
+pub(crate) use check::{MAX_CHECK_BYTES, StoredCheck, truncate_reason};
 pub use decode::{DecodeError, decode};
 pub use encode::{EncodeError, Encoded, SnapshotForm, encode};
 pub(crate) use encode::{fill, is_database};

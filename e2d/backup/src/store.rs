@@ -32,6 +32,7 @@ pub use retry::{with_backoff, with_retries};
 pub use rules::{RuleMode, RuleReport};
 
 use e2d_core::base::id::Digest;
+use e2d_core::state::branches::BranchId;
 use std::fmt;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -155,6 +156,11 @@ impl fmt::Debug for Download {
 pub trait Store: Send + Sync + fmt::Debug {
     /// Returns the store's URL, without secrets, for messages.
     fn describe(&self) -> String;
+
+    /// Returns the branch whose history the listings of backups show, if not the live one. See [`crate::branches`].
+    fn selected_branch(&self) -> Option<BranchId> {
+        None
+    }
 
     /// Reads a small object into memory. Returns `None` if it does not exist.
     ///

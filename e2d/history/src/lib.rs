@@ -29,6 +29,7 @@ use e2d_backup::snapshot::{Outcome, StoredSnapshot};
 use e2d_backup::store::{Store, StoreError, with_retries};
 use e2d_core::base::id::{Epoch, LineageId, Revision};
 use e2d_core::protocol::retention::Rules;
+use e2d_core::state::branches::BranchId;
 use e2d_core::state::lineage::Lineage;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use inventory::{Inventory, Snapshot};
@@ -57,6 +58,12 @@ pub struct History {
 }
 
 impl History {
+    /// Returns the branch whose history is read, unless that is the live one by default.
+    #[must_use]
+    pub fn branch(&self) -> Option<BranchId> {
+        self.store.selected_branch()
+    }
+
     /// Indexes one cluster's restorable snapshots in the store listing `contents`, for reading past keys. Deltas are
     /// listed later, on demand.
     ///

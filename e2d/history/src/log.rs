@@ -152,6 +152,7 @@ impl<F: FnMut(Timestamp, Event)> Reader<'_, F> {
         let mut summaries = SummaryReader::new(&history.store, &history.keys, deltas).await;
         let mut reached = self.done;
         let mut digest = None;
+        let mut checksum = None;
         let mut to_download = Vec::new();
         let summaries_result = loop {
             let (name, summary) = match summaries.next().await {
@@ -159,12 +160,16 @@ impl<F: FnMut(Timestamp, Event)> Reader<'_, F> {
                 Ok(None) => break Ok(()),
                 Err(error) => break Err(error),
             };
-            // Adjacent deltas are linked by a digest. A mismatch means that they come from different histories.
-            let has_diverged =
+
+            // A delta of another history has another checksum. One of an older release only has a digest.
+            let stated = summary.checksum_at(&name, reached);
+            let has_other_checksum = checksum.zip(stated).is_some_and(|(known, stated)| known != stated);
+            let has_other_digest =
                 name.follows == reached && digest.is_some_and(|digest| digest != summary.previous_digest);
-            if has_diverged {
+            if has_other_checksum || has_other_digest {
                 break Err(DeltaError::Parted { segment: name, at: reached });
             }
+            checksum = summary.checksum_at(&name, name.last);
 
             // Deltas can overlap, so skip the revisions that an earlier one covered.
             let range = self.range;

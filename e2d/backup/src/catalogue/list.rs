@@ -1,7 +1,9 @@
 //! Finds snapshots in store listings, without reading any object.
 
+use super::histories::may_be_in_history;
 use crate::snapshot::{Part, SnapshotName};
 use crate::store::{Entry, Key, Stamp, Store, StoreError, for_each_entry};
+use e2d_core::state::branches::Branches;
 use std::collections::BTreeMap;
 
 /// Maximum number of unrecognized objects, and of Go e2d backups, that a listing keeps.
@@ -47,22 +49,39 @@ pub(super) struct SnapshotListing {
     pub(super) foreign: Vec<Key>,
 }
 
-/// Lists the snapshots under a key prefix, and returns the newest `keep` of them.
-pub(super) async fn snapshots(store: &dyn Store, prefix: &str, keep: usize) -> Result<SnapshotListing, StoreError> {
+/// Lists the snapshots under a key prefix. Returns the newest `keep` that are in the wanted history, and the newest
+/// `keep` of the others.
+pub(super) async fn snapshots(
+    store: &dyn Store,
+    prefix: &str,
+    keep: usize,
+    branches: &Branches,
+) -> Result<SnapshotListing, StoreError> {
     let mut found = SnapshotListing::default();
+    let mut others: BTreeMap<SnapshotName, Parts> = BTreeMap::new();
+
     for_each_entry(store, prefix, None, |entry| {
         match SnapshotName::parse(&entry.key) {
-            Some((name, part)) => found.named.entry(name).or_default().add(part, &entry),
+            Some((name, part)) if may_be_in_history(branches, store.selected_branch(), name) => {
+                found.named.entry(name).or_default().add(part, &entry);
+            }
+            Some((name, part)) => others.entry(name).or_default().add(part, &entry),
             None if found.foreign.len() < MAX_OTHERS => found.foreign.push(entry.key),
             None => {}
         }
+
         // Keys sort like snapshot names, so all parts of the evicted snapshot have already been listed.
         if found.named.len() > keep {
             found.named.pop_first();
             found.left_out += 1;
         }
+        if others.len() > keep {
+            others.pop_first();
+        }
     })
     .await?;
+
+    found.named.append(&mut others);
     Ok(found)
 }
 

@@ -2,10 +2,11 @@
 
 use super::list::{ListedVersion, Parts};
 use super::{Contents, DamagedSnapshot, ListedSnapshot, UnreadableSnapshot};
+use crate::checksum::Checksum;
 use crate::keys::Keys;
 use crate::snapshot::{
     Check, DrillResult, Encryption, MAX_CHECK_BYTES, MAX_MANIFEST_BYTES, Manifest, ManifestError, Outcome, Part,
-    SnapshotName, StoredSnapshot, WrappedKey, truncate_reason,
+    SnapshotName, StoredCheck, StoredSnapshot, WrappedKey, truncate_reason,
 };
 use crate::store::{Span, Store, StoreError};
 use std::error::Error;
@@ -92,7 +93,7 @@ pub(super) struct PendingReads {
 #[derive(Debug, Default)]
 pub(super) struct Objects {
     manifest: CachedObject<Result<StoredSnapshot, ManifestProblem>>,
-    check: CachedObject<Option<Check>>,
+    check: CachedObject<Option<StoredCheck>>,
     /// The wrapped data key of an encrypted snapshot. Holds `None` if this e2d version cannot parse the key object.
     key: CachedObject<Option<WrappedKey>>,
     /// The size of the data object, if the listing did not show it or the data key is gone.
@@ -162,6 +163,12 @@ impl Objects {
         self.check.replace(later.check);
         self.key.replace(later.key);
         self.data_bytes = later.data_bytes;
+    }
+
+    /// Returns the checksum that the snapshot's verification has recorded.
+    pub(super) fn checksum(&self) -> Option<Checksum> {
+        let Some((_, ReadResult::Done(Some(stored)))) = &self.check.0 else { return None };
+        stored.checksum
     }
 
     /// Returns whether any of the objects exists but cannot be read.
@@ -261,7 +268,7 @@ impl Objects {
 
         // The check object records the result of verification. Its cached copy counts only while it is still listed.
         let (check, check_read_error) = match &self.check.0 {
-            Some((_, ReadResult::Done(Some(check)))) if parts.check.is_some() => (Some(check), None),
+            Some((_, ReadResult::Done(Some(stored)))) if parts.check.is_some() => (Some(&stored.check), None),
             Some((_, ReadResult::Unreadable(reason))) if parts.check.is_some() => (None, Some(reason.clone())),
             _ => (None, None),
         };
@@ -339,17 +346,18 @@ fn parse_manifest(name: SnapshotName, bytes: &[u8]) -> Result<StoredSnapshot, Ma
 }
 
 /// Reads a snapshot's verification result. Returns `Done(None)` if this version cannot parse it.
-async fn read_check(store: &dyn Store, name: SnapshotName) -> Result<ReadResult<Option<Check>>, StoreError> {
+async fn read_check(store: &dyn Store, name: SnapshotName) -> Result<ReadResult<Option<StoredCheck>>, StoreError> {
     let found = store.get(&name.key(Part::Check), MAX_CHECK_BYTES).await;
     Ok(classify_read(found)?.map(|object| {
-        let mut check = Check::decode(&object.bytes)?;
+        let mut stored = StoredCheck::decode(&object.bytes)?;
+        let check = &mut stored.check;
         if let Outcome::Damaged { reason } = &mut check.outcome {
             *reason = truncate_reason(reason);
         }
         if let Some(DrillResult::Failed { reason }) = check.drill.as_mut().map(|drill| &mut drill.result) {
             *reason = truncate_reason(reason);
         }
-        Some(check)
+        Some(stored)
     }))
 }
 

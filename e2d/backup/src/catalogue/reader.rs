@@ -10,6 +10,8 @@ use super::deltas::Deltas;
 use super::list::{self, Parts, SnapshotListing};
 use super::objects::{Objects, PendingReads, chain};
 use super::{Contents, ListedSnapshot, UnreadableSnapshot};
+use crate::branches;
+use crate::checksum::Checksum;
 use crate::delta::{self, Stream};
 use crate::keys::{KeyError, Keys};
 use crate::lineage;
@@ -17,6 +19,7 @@ use crate::restorable;
 use crate::snapshot::{PREFIX, SnapshotName};
 use crate::store::{Entry, Prefix, Store, StoreError};
 use e2d_core::base::id::{Epoch, Revision, SnapshotId};
+use e2d_core::observe::StoredBranches;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -40,13 +43,49 @@ pub struct Reader {
     deltas: Deltas,
     /// Go e2d's backups, and when they were listed.
     legacy: Option<(Vec<Entry>, Instant)>,
+    record: StoredBranches,
+    other_histories: Vec<ListedSnapshot>,
 }
 
 impl Reader {
     /// Creates a reader with an empty cache, which reads only the newest `keep` snapshots.
     #[must_use]
     pub fn new(store: Arc<dyn Store>, keys: Keys, keep: usize) -> Self {
-        Self { store, keys, keep, cache: BTreeMap::new(), unwrapped: None, deltas: Deltas::default(), legacy: None }
+        Self {
+            store,
+            keys,
+            keep,
+            cache: BTreeMap::new(),
+            unwrapped: None,
+            deltas: Deltas::default(),
+            legacy: None,
+            record: StoredBranches::default(),
+            other_histories: Vec::new(),
+        }
+    }
+
+    /// Creates a reader of the newest 20,000 snapshots.
+    #[must_use]
+    pub fn of_all(store: Arc<dyn Store>, keys: Keys) -> Self {
+        Self::new(store, keys, super::MAX_SNAPSHOTS)
+    }
+
+    /// Returns the branch record, as of the last read.
+    #[must_use]
+    pub fn branches(&self) -> &StoredBranches {
+        &self.record
+    }
+
+    /// Returns the restorable snapshots that the last read left out, because they are of another history.
+    #[must_use]
+    pub fn other_histories(&self) -> &[ListedSnapshot] {
+        &self.other_histories
+    }
+
+    /// Returns the checksum of a verified snapshot of the last read; `None` if an older release verified it.
+    #[must_use]
+    pub fn checksum(&self, listed: &ListedSnapshot) -> Option<Checksum> {
+        self.cache.get(&listed.archive.name())?.checksum().filter(|_| listed.verified.is_some())
     }
 
     #[must_use]
@@ -66,14 +105,26 @@ impl Reader {
     /// `contents` is the result of the last [`Self::read`].
     pub async fn last_written(&self, contents: &Contents, stream: Stream) -> Result<Revision, StoreError> {
         match self.deltas.last(stream) {
-            Some(last_delta) => Ok(last_delta.max(restorable::last_recorded(&*self.store, contents, stream).await?)),
+            Some(last_delta) => {
+                let recorded = restorable::last_recorded(&*self.store, contents, &self.record.branches, stream).await?;
+                Ok(last_delta.max(recorded))
+            }
             None => restorable::last_written(&*self.store, &self.keys, contents, stream, Revision(0)).await,
         }
     }
 
     /// Reads everything except Go e2d's backups and the reach of the deltas.
     pub async fn snapshots(&mut self) -> Result<Contents, StoreError> {
-        let SnapshotListing { named, left_out, foreign } = list::snapshots(&*self.store, PREFIX, self.keep).await?;
+        let record = branches::read(&*self.store).await?;
+        let SnapshotListing { named, left_out, foreign } =
+            list::snapshots(&*self.store, PREFIX, self.keep, &record.branches).await?;
+
+        // A new branch can end the chains that were followed so far.
+        if record.branches != self.record.branches {
+            self.deltas = Deltas::default();
+        }
+        self.record = record;
+
         self.cache.retain(|name, _| named.contains_key(name));
         self.refresh_cache(&named).await?;
         if self.cache.values().any(Objects::has_unreadable) {
@@ -86,8 +137,12 @@ impl Reader {
         for (name, parts) in &named {
             self.cache.get(name).unwrap_or(&uncached).classify_into(&mut contents, &self.keys, *name, parts);
         }
+        self.other_histories = contents.keep_history(&self.record.branches, self.store.selected_branch());
         self.probe_newest_key(&mut contents).await?;
-        contents.has_only_segments = named.is_empty() && self.has_deltas().await?;
+
+        // A store with the backups of another history is not empty either (S2).
+        let has_only_other_histories = contents.archives.is_empty() && !self.other_histories.is_empty();
+        contents.has_only_segments = has_only_other_histories || (named.is_empty() && self.has_deltas().await?);
         Ok(contents)
     }
 

@@ -1,8 +1,9 @@
 //! Validates a database and collects its metadata in one pass.
 
-use super::latest::{self, History, Tally, Tracker};
+use super::latest::History;
 use super::{Database, DatabaseError, record};
 use crate::bolt::{Cursor, ReachedPages};
+use crate::checksum::{Checksum, KeyIndex};
 use e2d_core::base::id::{MemberId, Revision};
 use e2d_core::state::auth::AuthState;
 use prost::Message;
@@ -20,7 +21,7 @@ pub struct Facts {
     pub revision: Revision,
     /// The revision of the latest compaction, finished or only scheduled. 0 if there was none.
     pub compact_revision: Revision,
-    /// The number of live keys. Above 1.8 million it is an estimate if a compaction was in progress.
+    /// The number of live keys.
     pub keys: u64,
     /// The number of MVCC records, including tombstones and superseded versions.
     pub changes: u64,
@@ -268,7 +269,7 @@ impl<R: Read + Seek> Database<R> {
 ///
 /// All walks mark their pages in one bitmap, `reached`. That detects a page that belongs to two buckets, and yields the
 /// size in use.
-pub(super) fn read<R: Read + Seek>(database: &mut Database<R>) -> Result<Facts, DatabaseError> {
+pub(super) fn read<R: Read + Seek>(database: &mut Database<R>) -> Result<(Facts, Checksum), DatabaseError> {
     let mut reached = database.reached.clone();
     let meta = database.meta(&mut reached)?;
     let members = database.members(&mut reached)?;
@@ -295,20 +296,15 @@ pub(super) fn read<R: Read + Seek>(database: &mut Database<R>) -> Result<Facts, 
         database.walk(bucket, &mut reached, |_, _| Ok(()))?;
     }
 
-    let keyspace = keyspace(database, reached, &meta, Some(Tracker::new()))?;
+    let keyspace = keyspace(database, reached, Revision(i64::MAX))?;
     // Compaction can remove the newest record if it is a deletion, and an empty etcd is at revision 1.
     let revision = keyspace.last.max(meta.compact_revision).max(Revision(1));
-    let keys = match keyspace.keys {
-        Some(keys) => keys,
-        // One pass could not count the live keys within its memory limit.
-        None => latest::count(database, revision)?,
-    };
 
     let page_bytes = u64::from(database.bolt.meta().page_size_bytes);
-    Ok(Facts {
+    let facts = Facts {
         revision,
         compact_revision: meta.compact_revision,
-        keys,
+        keys: keyspace.index.key_count(),
         changes: keyspace.changes,
         raft_index: meta.raft_index,
         raft_term: meta.raft_term,
@@ -324,41 +320,37 @@ pub(super) fn read<R: Read + Seek>(database: &mut Database<R>) -> Result<Facts, 
         size_bytes: database.size_bytes(),
         // bbolt's two meta pages belong to no bucket.
         in_use_bytes: (keyspace.reached.count() + 2) * page_bytes,
-    })
+    };
+    Ok((facts, keyspace.index.checksum()))
 }
 
-struct Keyspace {
+pub(super) struct Keyspace {
     last: Revision,
     changes: u64,
-    /// `None` if counting needs more passes.
-    keys: Option<u64>,
+    pub(super) index: KeyIndex,
     reached: ReachedPages,
 }
 
-/// Scans the `key` bucket and counts the live keys. `tracker` counts them by remembering each one, which does not depend
-/// on how etcd compacts. If it exceeds its memory limit, the count comes from the records' version numbers instead.
-fn keyspace<R: Read + Seek>(
+/// Scans the `key` bucket up to a revision, and indexes the keys that are live there.
+pub(super) fn keyspace<R: Read + Seek>(
     database: &mut Database<R>,
     reached: ReachedPages,
-    meta: &Meta,
-    mut tracker: Option<Tracker>,
+    until: Revision,
 ) -> Result<Keyspace, DatabaseError> {
-    let mut history = History::with_reached(database, Revision(i64::MAX), reached);
+    let mut history = History::with_reached(database, until, reached);
     let (mut last, mut changes) = (Revision(0), 0);
-    let mut tally = Tally::new(meta.compact_revision);
+    let mut index = KeyIndex::default();
+
     while let Some((position, deletion, head)) = history.next(database)? {
         last = position.revision;
         changes += 1;
-        let Some(head) = head else { continue };
-        tally.add(position, deletion, head.version);
-        if let Some(tracker) = &mut tracker {
-            tracker.add(&head.key, position, deletion);
+        match head {
+            Some(head) if deletion => index.delete(&head.key),
+            Some(head) => index.put(&head.key, history.value()),
+            None => {}
         }
-        tracker = tracker.filter(|tracker| !tracker.is_full());
     }
-    let tallied = tally.count().filter(|_| meta.finished_compaction == meta.compact_revision);
-    let keys = tracker.map(|tracker| tracker.count()).or(tallied);
-    Ok(Keyspace { last, changes, keys, reached: history.into_reached() })
+    Ok(Keyspace { last, changes, index, reached: history.into_reached() })
 }
 
 fn number(value: &[u8]) -> Result<u64, String> {
@@ -377,33 +369,30 @@ fn json<'a, T: Deserialize<'a>>(value: &'a [u8]) -> Result<T, String> {
 mod tests {
     use super::*;
 
-    /// Counts a database's live keys without a `Tracker`, as happens when the keys exceed its memory limit.
-    fn tally(bytes: &[u8], change: impl Fn(&mut Meta)) -> (Option<u64>, Facts) {
-        let mut database = Database::open(std::io::Cursor::new(bytes)).unwrap();
-        let mut reached = database.reached.clone();
-        let mut meta = database.meta(&mut reached).unwrap();
-        change(&mut meta);
-        (keyspace(&mut database, reached, &meta, None).unwrap().keys, database.facts().unwrap())
-    }
+    const DATABASES: [&[u8]; 4] = [
+        include_bytes!("../../tests/data/etcd-3.4/snap.db"),
+        include_bytes!("../../tests/data/etcd-3.6/snap.db"),
+        include_bytes!("../../tests/data/etcd-3.6-raised/db"),
+        include_bytes!("../../tests/data/old-etcdctl/snap.db"),
+    ];
 
-    const COMPACTED: [&[u8]; 2] =
-        [include_bytes!("../../tests/data/etcd-3.4/snap.db"), include_bytes!("../../tests/data/etcd-3.6/snap.db")];
-
+    /// A scan of etcd encodes the keys that a client sees again, and must get the checksum of the stored records.
     #[test]
-    fn keys_are_counted_in_one_pass_without_a_tracker() {
-        for bytes in COMPACTED {
-            let (keys, facts) = tally(bytes, |_| {});
-            assert!(facts.compact_revision > Revision(0) && facts.changes > facts.keys, "{facts:?}");
-            assert_eq!(keys, Some(facts.keys));
+    fn checksum_of_a_database_is_that_of_its_keys_at_each_revision() {
+        for bytes in DATABASES {
+            let mut database = Database::open(std::io::Cursor::new(bytes)).unwrap();
+            let (oldest, newest) = database.revisions().unwrap();
+
+            for revision in (oldest.0..=newest.0).rev().take(10).map(Revision) {
+                let mut scanned = KeyIndex::default();
+                for key_value in database.latest(Some(revision)).unwrap().map(Result::unwrap) {
+                    scanned.put(&key_value.key, &key_value.encode_to_vec());
+                }
+
+                let indexed = database.index_at(revision).unwrap();
+                assert_eq!(indexed.checksum(), scanned.checksum(), "revision {revision}");
+                assert_eq!(indexed.key_count(), scanned.key_count(), "revision {revision}");
+            }
         }
-        let (keys, facts) = tally(include_bytes!("../../tests/data/old-etcdctl/snap.db"), |_| {});
-        assert_eq!(keys, Some(facts.keys));
-    }
-
-    #[test]
-    fn one_pass_key_count_is_unavailable_during_a_compaction() {
-        assert_eq!(tally(COMPACTED[1], |meta| meta.compact_revision.0 += 1).0, None);
-        // `etcdutl snapshot restore --mark-compacted` schedules a compaction, but does not finish it.
-        assert_eq!(tally(include_bytes!("../../tests/data/etcd-3.6-raised/db"), |_| {}).0, None);
     }
 }

@@ -16,10 +16,6 @@ use std::io::{Read, Seek};
 /// Maximum keys tracked at once. It is just below the count at which the map would grow beyond 9 MB.
 const MAX_TRACKED: usize = 229_000;
 
-/// Maximum number of partitions whose keys are counted. The total is extrapolated from them, which is accurate to about
-/// 0.1%.
-const MAX_COUNTED: u64 = 8;
-
 type Fingerprint = (u64, u64);
 
 /// The keys whose fingerprint modulo `of` is `index`.
@@ -31,7 +27,7 @@ struct Partition {
 
 /// Tracks the latest record of each live key in one partition.
 #[derive(Debug)]
-pub(super) struct Tracker {
+struct Tracker {
     /// Randomly keyed, so that fingerprint collisions cannot be crafted.
     hashers: (RandomState, RandomState),
     partition: Partition,
@@ -41,7 +37,7 @@ pub(super) struct Tracker {
 
 impl Tracker {
     /// Creates a tracker whose single partition covers all keys.
-    pub(super) fn new() -> Self {
+    fn new() -> Self {
         Self::with_limit(MAX_TRACKED)
     }
 
@@ -56,7 +52,7 @@ impl Tracker {
     }
 
     /// Adds the next record, in revision order.
-    pub(super) fn add(&mut self, key: &[u8], position: Position, deletion: bool) {
+    fn add(&mut self, key: &[u8], position: Position, deletion: bool) {
         let fingerprint = self.fingerprint(key);
         if fingerprint.0 % self.partition.of != self.partition.index {
             return;
@@ -69,12 +65,8 @@ impl Tracker {
     }
 
     /// Returns whether the number of keys exceeds the memory limit.
-    pub(super) fn is_full(&self) -> bool {
+    fn is_full(&self) -> bool {
         self.newest.len() > self.limit
-    }
-
-    pub(super) fn count(&self) -> u64 {
-        self.newest.len() as u64
     }
 
     fn is_newest(&self, key: &[u8], position: Position) -> bool {
@@ -129,58 +121,6 @@ impl Tracker {
     }
 }
 
-/// Counts live keys in one pass and constant memory. Valid only if the last compaction has finished.
-///
-/// Up to the compacted revision, each live key has exactly one record. After it, version 1 creates a key and a
-/// tombstone deletes one.
-pub(super) struct Tally {
-    compacted: Revision,
-    created: u64,
-    deleted: u64,
-}
-
-impl Tally {
-    pub(super) fn new(compacted: Revision) -> Self {
-        Self { compacted, created: 0, deleted: 0 }
-    }
-
-    pub(super) fn add(&mut self, position: Position, deletion: bool, version: i64) {
-        let is_compacted = position.revision <= self.compacted;
-        if deletion {
-            // etcd keeps a tombstone at the compacted revision, but not the record that it deleted.
-            self.deleted += u64::from(!is_compacted);
-        } else {
-            self.created += u64::from(is_compacted || version == 1);
-        }
-    }
-
-    /// Returns `None` if the history deletes more keys than it creates.
-    pub(super) fn count(&self) -> Option<u64> {
-        self.created.checked_sub(self.deleted)
-    }
-}
-
-/// Counts the keys at a revision in several passes. Above 1.8 million it extrapolates, to limit the passes.
-pub(super) fn count<R: Read + Seek>(database: &mut Database<R>, at: Revision) -> Result<u64, DatabaseError> {
-    count_with(Tracker::new(), database, at)
-}
-
-fn count_with<R: Read + Seek>(
-    mut tracker: Tracker,
-    database: &mut Database<R>,
-    at: Revision,
-) -> Result<u64, DatabaseError> {
-    tracker.fill_first(database, at)?;
-    let Partition { of, .. } = tracker.partition;
-    let counted = of.min(MAX_COUNTED);
-    let mut count = tracker.count();
-    for _ in 1..counted {
-        tracker.fill_next(database, at)?;
-        count += tracker.count();
-    }
-    Ok(count * of / counted)
-}
-
 /// Scans the keyspace's records in order, up to and including a revision.
 pub(super) struct History {
     cursor: Cursor,
@@ -216,6 +156,11 @@ impl History {
         }
         self.cursor.value(&mut database.bolt, MAX_VALUE_BYTES, &mut self.value)?;
         Ok(Some((position, deletion, record::head(position, deletion, &self.value)?)))
+    }
+
+    /// Returns the encoded value of the last record.
+    pub(super) fn value(&self) -> &[u8] {
+        &self.value
     }
 
     pub(super) fn into_reached(self) -> ReachedPages {
@@ -290,18 +235,6 @@ mod tests {
     use super::*;
     use std::collections::BTreeSet;
 
-    #[test]
-    fn a_tombstone_at_the_compacted_revision_deletes_nothing() {
-        let mut tally = Tally::new(Revision(5));
-        let mut add = |revision, deletion, version| {
-            tally.add(Position { revision: Revision(revision), change: 0 }, deletion, version);
-            tally.count()
-        };
-        let counts = [add(3, false, 2), add(5, true, 0), add(6, false, 3), add(7, false, 1), add(8, true, 0)];
-        assert_eq!(counts, [1, 1, 1, 2, 1].map(Some));
-        assert_eq!([add(9, true, 0), add(10, true, 0)], [Some(0), None]);
-    }
-
     /// Keys that exceed the memory limit are read in partitions, without losing or duplicating any.
     #[test]
     fn partitioned_scan_returns_the_same_keys() {
@@ -310,11 +243,6 @@ mod tests {
         let facts = database.facts().unwrap();
         let at_once: BTreeSet<Vec<u8>> = database.latest(None).unwrap().map(|kv| kv.unwrap().key).collect();
         assert_eq!((facts.keys, at_once.len()), (135, 135));
-        // Partitions are random, so the extrapolated count at a limit of 7 needs a wide tolerance.
-        for (limit, expected) in [(134, 135..=135), (50, 135..=135), (7, 20..=400)] {
-            let count = count_with(Tracker::with_limit(limit), &mut database, facts.revision).unwrap();
-            assert!(expected.contains(&count), "{count} keys counted, limit {limit}");
-        }
         for limit in [134, 50, 7, 1] {
             let latest = open_with(Tracker::with_limit(limit), &mut database, None).unwrap();
             let keys: Vec<Vec<u8>> = latest.map(|kv| kv.unwrap().key).collect();

@@ -4,6 +4,7 @@
 //! `mvccpb.KeyValue`; a tombstone's has only the key.
 
 use super::DatabaseError;
+use crate::checksum::KeyIndex;
 use e2d_core::base::id::Revision;
 use prost::Message as _;
 use std::fmt;
@@ -65,6 +66,16 @@ impl Record {
     /// Validates the record, and returns the ID of the key's lease, or 0 if it has none.
     pub fn lease(&self) -> Result<i64, DatabaseError> {
         Ok(head(self.position, self.deletion, &self.value)?.map_or(0, |head| head.lease))
+    }
+
+    /// Validates the record, and applies it to an index of the keys before it.
+    pub fn apply_to(&self, index: &mut KeyIndex) -> Result<(), DatabaseError> {
+        match head(self.position, self.deletion, &self.value)? {
+            Some(head) if self.deletion => index.delete(&head.key),
+            Some(head) => index.put(&head.key, &self.value),
+            None => {}
+        }
+        Ok(())
     }
 
     pub fn key_value(&self) -> Result<KeyValue, DatabaseError> {

@@ -95,7 +95,7 @@ impl History {
         mut deltas: mpsc::Receiver<DecodedDelta>,
     ) -> Result<(Self, Option<Revision>), DatabaseError> {
         while let Some(delta) = deltas.blocking_recv() {
-            if let Some(conflict) = self.first_difference(&delta.delta)? {
+            if let Some(conflict) = self.first_difference(&delta.checked.delta)? {
                 return Ok((self, Some(conflict)));
             }
         }

@@ -3,10 +3,11 @@
 //! A one-line JSON header identifies the delta, followed by records in etcd's database format. The object is
 //! compressed and, if a key is configured, encrypted with a key bound to the object's name.
 
-use super::{Delta, DeltaName, MAX_BYTES};
+use super::{CheckedDelta, Delta, DeltaName, MAX_BYTES};
+use crate::checksum::Checksum;
 use crate::database::{Lease, Position, Record};
 use crate::frames::{Decryptor, Encryptor};
-use crate::keys::{DataKey, KeyError, MasterKeyError};
+use crate::keys::{DataKey, KeyError, Keys, MasterKeyError};
 use crate::snapshot::{Extent, FORMAT};
 use crate::store::{Disposition, Store, StoreError};
 use e2d_core::base::id::{Digest, Revision};
@@ -24,6 +25,8 @@ struct Header {
     /// The object's own key, which detects content copied from another delta.
     name: String,
     joint: Digest,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    checksums: Vec<Checksum>,
     leases: Vec<Lease>,
     /// The size and checksum of everything after the header.
     records: Extent,
@@ -104,8 +107,27 @@ impl DeltaError {
 ///
 /// Needs memory for the stored object and for its records, which are at most [`MAX_BYTES`].
 pub async fn read(store: &dyn Store, key: Option<&DataKey>, name: DeltaName) -> Result<Delta, DeltaError> {
+    Ok(read_checked(store, key, name).await?.delta)
+}
+
+async fn read_checked(store: &dyn Store, key: Option<&DataKey>, name: DeltaName) -> Result<CheckedDelta, DeltaError> {
     let stored = download(store, name).await?;
     decode(&stored, &name, key).map_err(|what| DeltaError::Damaged { segment: name, what })
+}
+
+/// Downloads and decodes a single delta, after loading its writer's data key.
+pub(crate) async fn download_checked(
+    store: &dyn Store,
+    keys: &Keys,
+    name: DeltaName,
+) -> Result<CheckedDelta, DeltaError> {
+    let location = name.stream.key_location(name.writer);
+    let key = if name.encrypted {
+        Some(keys.load_data_key(store, &location).await.map_err(|source| DeltaError::Key { segment: name, source })?)
+    } else {
+        None
+    };
+    read_checked(store, key.as_ref(), name).await
 }
 
 pub(super) async fn download(store: &dyn Store, name: DeltaName) -> Result<Vec<u8>, DeltaError> {
@@ -120,11 +142,12 @@ fn key_label(name: &DeltaName) -> Vec<u8> {
 }
 
 /// Encodes a delta for storage. Rejects an incomplete one, which could not be decoded.
-pub(super) fn encode(delta: &Delta, name: &DeltaName, key: Option<&DataKey>) -> io::Result<Vec<u8>> {
+pub(super) fn encode(delta: &CheckedDelta, name: &DeltaName, key: Option<&DataKey>) -> io::Result<Vec<u8>> {
     if is_complete(delta, name) { pack(delta, name, key) } else { Err(io::ErrorKind::InvalidData.into()) }
 }
 
-fn pack(delta: &Delta, name: &DeltaName, key: Option<&DataKey>) -> io::Result<Vec<u8>> {
+fn pack(checked: &CheckedDelta, name: &DeltaName, key: Option<&DataKey>) -> io::Result<Vec<u8>> {
+    let CheckedDelta { delta, checksums } = checked;
     let mut records = Vec::new();
     for record in &delta.records {
         let key = record.key();
@@ -137,8 +160,14 @@ fn pack(delta: &Delta, name: &DeltaName, key: Option<&DataKey>) -> io::Result<Ve
         return Err(io::ErrorKind::FileTooLarge.into());
     }
     let extent = Extent { size_bytes: records.len() as u64, sha256: Digest::of(&records) };
-    let (name_text, leases) = (name.key().to_string(), delta.leases.clone());
-    let header = Header { format: FORMAT, name: name_text, joint: delta.joint, leases, records: extent };
+    let header = Header {
+        format: FORMAT,
+        name: name.key().to_string(),
+        joint: delta.joint,
+        checksums: checksums.clone(),
+        leases: delta.leases.clone(),
+        records: extent,
+    };
     compress_and_encrypt(&[&serde_json::to_vec(&header)?, b"\n", &records], key, &key_label(name))
 }
 
@@ -156,7 +185,7 @@ pub(super) fn compress_and_encrypt(parts: &[&[u8]], key: Option<&DataKey>, label
 }
 
 /// Decodes and validates a stored delta. The error describes the corruption.
-pub(super) fn decode(stored: &[u8], name: &DeltaName, key: Option<&DataKey>) -> Result<Delta, String> {
+pub(super) fn decode(stored: &[u8], name: &DeltaName, key: Option<&DataKey>) -> Result<CheckedDelta, String> {
     // Allow for a large header, which lists the leases.
     let plain =
         decrypt_and_decompress(stored, key, &key_label(name), 2 * MAX_BYTES).map_err(|error| error.to_string())?;
@@ -177,6 +206,7 @@ pub(super) fn decode(stored: &[u8], name: &DeltaName, key: Option<&DataKey>) -> 
     }
     let records = parse(records).ok_or("cannot parse records")?;
     let delta = Delta { follows: name.follows, joint: header.joint, leases: header.leases, records };
+    let delta = CheckedDelta::new(delta, header.checksums);
     is_complete(&delta, name).then_some(delta).ok_or_else(|| "records are incomplete".to_owned())
 }
 
@@ -212,8 +242,13 @@ fn parse(mut bytes: &[u8]) -> Option<Vec<Record>> {
     Some(records)
 }
 
-/// Returns whether the delta has every revision and sub-revision of its range, in order.
-fn is_complete(delta: &Delta, name: &DeltaName) -> bool {
+/// Returns whether the delta has every revision and sub-revision of its range, in order, and all checksums or none.
+fn is_complete(CheckedDelta { delta, checksums }: &CheckedDelta, name: &DeltaName) -> bool {
+    let revisions = name.last.0.abs_diff(name.follows.0);
+    if !checksums.is_empty() && checksums.len() as u64 != revisions + 1 {
+        return false;
+    }
+
     let mut before = Position { revision: delta.follows, change: i64::MAX };
     let is_consecutive = |record: &Record| {
         let at = std::mem::replace(&mut before, record.position);
@@ -228,7 +263,7 @@ mod tests {
     use crate::delta::Stream;
     use e2d_core::base::id::{ClusterId, Epoch, Nonce};
 
-    fn delta(positions: &[(i64, i64)]) -> (DeltaName, Delta) {
+    fn delta(positions: &[(i64, i64)]) -> (DeltaName, CheckedDelta) {
         let record = |(revision, change): &(i64, i64)| Record {
             position: Position { revision: Revision(*revision), change: *change },
             deletion: change % 2 == 1,
@@ -239,7 +274,9 @@ mod tests {
         let delta = Delta { follows: Revision(4), joint: Digest([1; 32]), leases, records };
         let stream = Stream { epoch: Epoch(1), cluster: ClusterId(1) };
         let (last, follows) = (delta.last(), delta.follows);
-        (DeltaName { stream, last, follows, written_at: 9, writer: Nonce(1), encrypted: false }, delta)
+        let name = DeltaName { stream, last, follows, written_at: 9, writer: Nonce(1), encrypted: false };
+        let checksums = (follows.0..=last.0).map(|revision| Checksum(revision.cast_unsigned())).collect();
+        (name, CheckedDelta::new(delta, checksums))
     }
 
     #[test]
@@ -258,6 +295,18 @@ mod tests {
                 assert!(decode(&stored[..at], &name, key.as_ref()).is_err(), "cut at {at}");
             }
         }
+    }
+
+    #[test]
+    fn delta_has_a_checksum_for_each_revision_or_none() {
+        let (name, mut original) = delta(&[(5, 0), (6, 0)]);
+        assert_eq!(original.checksum_at(Revision(5)), Some(Checksum(5)));
+
+        original.checksums.pop();
+        assert!(decode(&pack(&original, &name, None).unwrap(), &name, None).is_err());
+
+        original.checksums.clear();
+        assert_eq!(decode(&encode(&original, &name, None).unwrap(), &name, None).unwrap(), original);
     }
 
     /// The window size comes from untrusted data, and determines the decoder's memory use.
@@ -284,11 +333,11 @@ mod tests {
     trait ErrOr {
         /// Returns whether decoding failed or produced the original delta. Flipping an unused bit of the zstd header
         /// changes nothing.
-        fn is_err_or(&self, good: &Delta) -> bool;
+        fn is_err_or(&self, good: &CheckedDelta) -> bool;
     }
 
-    impl ErrOr for Result<Delta, String> {
-        fn is_err_or(&self, good: &Delta) -> bool {
+    impl ErrOr for Result<CheckedDelta, String> {
+        fn is_err_or(&self, good: &CheckedDelta) -> bool {
             self.as_ref().map_or(true, |found| found == good)
         }
     }

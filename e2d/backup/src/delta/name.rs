@@ -4,10 +4,12 @@
 //! comes first, so a listing that starts after a revision returns exactly the deltas that extend past it.
 
 use super::PREFIX;
+use crate::branches;
 use crate::keys::{KeyLocation, Keys};
 use crate::store::{Key, Prefix, Stamp, Store, StoreError, for_each_entry, next_page};
 use e2d_core::base::id::{ClusterId, Epoch, Nonce, Revision};
 use e2d_core::state::lineage::Lineage;
+use futures_util::future::try_join;
 use jiff::Timestamp;
 use std::collections::BTreeMap;
 use std::fmt;
@@ -37,7 +39,7 @@ pub struct DeltaName {
     pub follows: Revision,
     /// When the writer saw the last change, in Unix seconds on its own clock, rounded up.
     pub written_at: i64,
-    /// Identifies the writer. Each writer has a fresh nonce.
+    /// Identifies the writer. Each writer has a fresh nonce, which starts with the number of its branch.
     pub writer: Nonce,
     pub encrypted: bool,
 }
@@ -120,7 +122,7 @@ pub async fn list(store: &dyn Store, stream: Stream, beyond: Revision) -> Result
     Ok(list_usable(store, &Keys::new(Vec::new()), stream, beyond).await?.into_keys().collect())
 }
 
-/// Lists a stream's usable deltas that extend past a revision, with their object sizes.
+/// Lists the usable deltas of a stream's live history that extend past a revision, with their object sizes.
 ///
 /// If encryption is on, unencrypted deltas are omitted, because anyone with access to the store could have written
 /// them.
@@ -141,35 +143,49 @@ pub async fn list_between(
     beyond: Revision,
     wanted: Revision,
 ) -> Result<BTreeMap<DeltaName, u64>, StoreError> {
-    let (prefix, mut after) = (Prefix::trusted(stream.prefix(PREFIX)), Some(stream.key_after(PREFIX, beyond)));
-    let mut found = BTreeMap::new();
-    loop {
-        let page = next_page(store, &prefix, &mut after).await?;
-        let names = page.entries.iter().filter_map(|entry| Some((DeltaName::parse(&entry.key)?, entry.size_bytes)));
-        found.extend(names.filter(|(name, _)| name.encrypted || !keys.encrypts()));
-        if !page.more || found.last_key_value().is_some_and(|(name, _)| name.last > wanted) {
-            return Ok(found);
-        }
-    }
+    let listing = list_versions(store, keys, stream, beyond, wanted).await?;
+    Ok(listing.deltas.into_iter().map(|(name, (size_bytes, _))| (name, size_bytes)).collect())
 }
 
-/// Like [`list_usable`], with each object's stamp.
+#[derive(Default)]
+pub(crate) struct Listing {
+    /// The size and stamp of each usable delta.
+    pub(crate) deltas: BTreeMap<DeltaName, (u64, Stamp)>,
+    /// Whether deltas of another history were left out.
+    pub(crate) has_other_history: bool,
+}
+
+/// Like [`list_between`], with each object's stamp.
 pub(crate) async fn list_versions(
     store: &dyn Store,
     keys: &Keys,
     stream: Stream,
     beyond: Revision,
-) -> Result<BTreeMap<DeltaName, (u64, Stamp)>, StoreError> {
-    let mut found = BTreeMap::new();
-    for_each_entry(store, &stream.prefix(PREFIX), Some(stream.key_after(PREFIX, beyond)), |entry| {
-        let usable = DeltaName::parse(&entry.key).filter(|name| name.encrypted || !keys.encrypts());
-        found.extend(usable.map(|name| (name, (entry.size_bytes, entry.stamp))));
-    })
-    .await?;
-    Ok(found)
+    wanted: Revision,
+) -> Result<Listing, StoreError> {
+    let (prefix, mut after) = (Prefix::trusted(stream.prefix(PREFIX)), Some(stream.key_after(PREFIX, beyond)));
+    let (mut page, history) = try_join(next_page(store, &prefix, &mut after), branches::history(store, stream)).await?;
+
+    let mut listing = Listing::default();
+    loop {
+        for entry in &page.entries {
+            let Some(name) = DeltaName::parse(&entry.key) else { continue };
+            if !history.contains(name.writer, name.last) {
+                listing.has_other_history = true;
+            } else if name.encrypted || !keys.encrypts() {
+                listing.deltas.insert(name, (entry.size_bytes, entry.stamp));
+            }
+        }
+
+        let has_wanted = listing.deltas.last_key_value().is_some_and(|(name, _)| name.last > wanted);
+        if !page.more || has_wanted {
+            return Ok(listing);
+        }
+        page = next_page(store, &prefix, &mut after).await?;
+    }
 }
 
-/// Lists the deltas of all streams.
+/// Lists the deltas of all streams and histories.
 pub async fn all_deltas(store: &dyn Store) -> Result<Vec<DeltaName>, StoreError> {
     let mut found = Vec::new();
     for_each_entry(store, PREFIX, None, |entry| found.extend(DeltaName::parse(&entry.key))).await?;

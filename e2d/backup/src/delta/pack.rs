@@ -5,7 +5,8 @@
 //! is missing or unreadable. See `docs/design/adr/0026-key-history.md`.
 
 use super::content::{compress_and_encrypt, decrypt_and_decompress};
-use super::{Delta, DeltaName, PREFIX, RevisionDigest, Stream};
+use super::{CheckedDelta, DeltaName, PREFIX, RevisionDigest, Stream};
+use crate::checksum::Checksum;
 use crate::database::{Change, DatabaseError};
 use crate::keys::DataKey;
 use crate::store::{Key, Store, StoreError, for_each_entry, put_once};
@@ -39,10 +40,13 @@ pub struct Summary {
     pub last_digest: Vec<u8>,
     #[prost(message, repeated, tag = "3")]
     pub changes: Vec<Change>,
+    /// See [`CheckedDelta::checksums`].
+    #[prost(fixed64, repeated, tag = "4")]
+    checksums: Vec<u64>,
 }
 
 impl Summary {
-    pub(super) fn of(delta: &Delta) -> Result<Self, DatabaseError> {
+    pub(super) fn of(CheckedDelta { delta, checksums }: &CheckedDelta) -> Result<Self, DatabaseError> {
         let mut last = RevisionDigest::at(delta.last());
         let mut changes = Vec::with_capacity(delta.records.len());
         for record in &delta.records {
@@ -51,7 +55,16 @@ impl Summary {
                 last.add(record);
             }
         }
-        Ok(Self { previous_digest: delta.joint.0.into(), last_digest: last.digest().0.into(), changes })
+
+        let checksums = checksums.iter().map(|checksum| checksum.0).collect();
+        Ok(Self { previous_digest: delta.joint.0.into(), last_digest: last.digest().0.into(), changes, checksums })
+    }
+
+    /// Returns the checksum of etcd's keys at a revision, if the delta with this name states it.
+    #[must_use]
+    pub fn checksum_at(&self, name: &DeltaName, revision: Revision) -> Option<Checksum> {
+        let index = usize::try_from(revision.0.checked_sub(name.follows.0)?).ok()?;
+        self.checksums.get(index).copied().map(Checksum)
     }
 }
 

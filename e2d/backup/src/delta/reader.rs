@@ -2,7 +2,7 @@
 
 use super::content::{decode, download};
 use super::pack::{MAX_PACK_BYTES, PackName, Packs, Part, Summary, list_packs};
-use super::{Delta, DeltaError, DeltaName, RecentDeltas};
+use super::{CheckedDelta, Delta, DeltaError, DeltaName, RecentDeltas};
 use crate::keys::{DataKey, KeyError, Keys};
 use crate::store::{Disposition, Store, StoreError, with_retries};
 use bytes::Bytes;
@@ -72,6 +72,11 @@ impl DeltaReader {
     }
 
     pub async fn next(&mut self) -> Result<Option<(DeltaName, Delta)>, DeltaError> {
+        Ok(self.next_checked().await?.map(|(name, checked)| (name, checked.delta)))
+    }
+
+    /// Like [`Self::next`], with the delta's checksums.
+    pub async fn next_checked(&mut self) -> Result<Option<(DeltaName, CheckedDelta)>, DeltaError> {
         let Some((name, content)) = self.0.next().await? else { return Ok(None) };
         if let Content::PackEntry(copy) = &content {
             match self.0.decode(name, copy.clone()).await {
@@ -210,7 +215,7 @@ impl Downloads {
     }
 
     /// Decodes the delta's own object, and downloads it first if `content` came from a pack.
-    async fn original(&mut self, name: DeltaName, content: Content) -> Result<Delta, DeltaError> {
+    async fn original(&mut self, name: DeltaName, content: Content) -> Result<CheckedDelta, DeltaError> {
         let stored = match content {
             Content::Delta(stored) => stored,
             Content::PackEntry(_) => download_with_retries(&*self.store, name).await?,
@@ -218,7 +223,7 @@ impl Downloads {
         self.decode(name, stored).await
     }
 
-    async fn decode(&mut self, name: DeltaName, stored: Bytes) -> Result<Delta, DeltaError> {
+    async fn decode(&mut self, name: DeltaName, stored: Bytes) -> Result<CheckedDelta, DeltaError> {
         let key = self.data_key(name).await?;
         let decoded = tokio::task::spawn_blocking(move || decode(&stored, &name, key.as_deref())).await;
         let decoded = decoded.map_err(|error| self.task_failed(name, error))?;

@@ -4,9 +4,10 @@
 //! The raft position and later compactions are not replayed; clients do not depend on them.
 
 use super::reader::{CONCURRENCY, DeltaReader, Prefetch};
-use super::{Chain, Delta, DeltaError, DeltaName, Packs, RevisionDigest, Stream, list_between, list_usable};
+use super::{Chain, CheckedDelta, DeltaError, DeltaName, Packs, RevisionDigest, Stream, list_between, list_usable};
 use crate::bolt::{BoltError, Extension, Tail};
-use crate::database::{Database, DatabaseError, Lease, Record};
+use crate::checksum::KeyIndex;
+use crate::database::{Database, DatabaseError, Lease, Position, Record};
 use crate::disk_reserve::ReservedFile;
 use crate::keys::Keys;
 use crate::store::{Disposition, Store};
@@ -218,7 +219,7 @@ pub(super) async fn in_thread<T: Send + 'static>(
 /// A decoded delta that is waiting to be applied.
 pub(super) struct DecodedDelta {
     name: DeltaName,
-    pub(super) delta: Delta,
+    pub(super) checked: CheckedDelta,
     /// The delta's share of the memory budget, released once it is applied.
     permit: OwnedSemaphorePermit,
 }
@@ -241,11 +242,11 @@ pub(super) async fn fetch(
 ) -> Result<(), DeltaError> {
     let memory = Arc::new(Semaphore::new(MAX_DECODED_BYTES as usize));
     let mut reader = DeltaReader::new(store, keys, &deltas, options.packs).await.with_prefetch(options.prefetch);
-    while let Some((name, delta)) = reader.next().await? {
-        let bytes: usize = delta.records.iter().map(|record| size_of::<Record>() + record.value.len()).sum();
+    while let Some((name, checked)) = reader.next_checked().await? {
+        let bytes: usize = checked.delta.records.iter().map(|record| size_of::<Record>() + record.value.len()).sum();
         let taken = u32::try_from(bytes).unwrap_or(u32::MAX).min(MAX_DECODED_BYTES);
         let Ok(permit) = memory.clone().acquire_many_owned(taken).await else { return Ok(()) };
-        if sender.send(DecodedDelta { name, delta, permit }).await.is_err() {
+        if sender.send(DecodedDelta { name, checked, permit }).await.is_err() {
             return Ok(());
         }
         added_bytes.fetch_add(bytes as u64, Ordering::Relaxed);
@@ -260,6 +261,8 @@ struct Replay {
     leases: BTreeMap<Vec<u8>, Vec<u8>>,
     /// The database's current revision and its digest.
     head: RevisionDigest,
+    /// The database's current keys. Empty if no delta is needed.
+    index: KeyIndex,
     until: Revision,
 }
 
@@ -271,9 +274,11 @@ impl Replay {
         for record in database.since(last)? {
             head.add(&record?);
         }
+        let index = if last < until { database.index_at(last)? } else { KeyIndex::default() };
+
         let mut file = Extension::new(database.into_bolt())?;
         let keyspace = file.begin_append(KEYSPACE)?;
-        Ok(Self { file, keyspace, leases: BTreeMap::new(), head, until })
+        Ok(Self { file, keyspace, leases: BTreeMap::new(), head, index, until })
     }
 
     /// Applies deltas until the channel closes or one diverges from the database. Returns that delta's error.
@@ -281,7 +286,7 @@ impl Replay {
         mut self,
         mut deltas: mpsc::Receiver<DecodedDelta>,
     ) -> Result<(Self, Option<DeltaError>), DatabaseError> {
-        while let Some(DecodedDelta { name, delta: decoded, permit: memory_permit }) = deltas.blocking_recv() {
+        while let Some(DecodedDelta { name, checked: decoded, permit: memory_permit }) = deltas.blocking_recv() {
             if !self.matches_history(&decoded) {
                 let diverged = DeltaError::Parted { segment: name, at: self.head.revision() };
                 return Ok((self, Some(diverged)));
@@ -300,9 +305,14 @@ impl Replay {
         Ok(())
     }
 
-    /// Returns whether a delta has the same digest as the database for the database's current revision.
-    fn matches_history(&self, delta: &Delta) -> bool {
+    /// Returns whether a delta has the database's checksum and digest for the database's current revision.
+    fn matches_history(&self, checked: &CheckedDelta) -> bool {
         let at = self.head.revision();
+        if checked.checksum_at(at).is_some_and(|stated| stated != self.index.checksum()) {
+            return false;
+        }
+
+        let delta = &checked.delta;
         if delta.follows == at {
             return delta.joint == self.head.digest();
         }
@@ -311,13 +321,22 @@ impl Replay {
         theirs.digest() == self.head.digest()
     }
 
-    fn add(&mut self, delta: &Delta) -> Result<(), DatabaseError> {
+    fn add(&mut self, checked: &CheckedDelta) -> Result<(), DatabaseError> {
+        let delta = &checked.delta;
         let (from, until) = (self.head.revision(), self.until);
         let is_new = |record: &&Record| record.position.revision > from && record.position.revision <= until;
         for record in delta.records.iter().filter(is_new) {
             self.head.add(record);
+            record.apply_to(&mut self.index)?;
             self.file.push(&mut self.keyspace, &record.key(), &record.value)?;
         }
+
+        let revision = self.head.revision();
+        if checked.checksum_at(revision).is_some_and(|stated| stated != self.index.checksum()) {
+            let what = "the keys do not have the checksum that the delta states";
+            return Err(DatabaseError::Record { position: Position { revision, change: 0 }, what });
+        }
+
         // A lease that no longer has keys simply expires after the restore.
         self.leases.extend(delta.leases.iter().map(Lease::entry));
         Ok(())

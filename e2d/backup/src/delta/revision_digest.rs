@@ -1,6 +1,6 @@
 //! The digest that links a delta to the history it continues.
 
-use super::{Chain, DeltaError, DeltaName, Stream, list_usable, read};
+use super::{Chain, DeltaError, DeltaName, Stream, download_checked, list_usable};
 use crate::database::Record;
 use crate::hashed;
 use crate::keys::Keys;
@@ -105,14 +105,8 @@ pub async fn find_overtaken_end(
 
 /// Downloads a delta and returns the digest of its last revision.
 async fn last_revision_digest(store: &dyn Store, keys: &Keys, name: DeltaName) -> Result<Digest, DeltaError> {
-    let location = name.stream.key_location(name.writer);
-    let key = if name.encrypted {
-        Some(keys.load_data_key(store, &location).await.map_err(|source| DeltaError::Key { segment: name, source })?)
-    } else {
-        None
-    };
     let mut digest = RevisionDigest::at(name.last);
-    let delta = read(store, key.as_ref(), name).await?;
+    let delta = download_checked(store, keys, name).await?.delta;
     delta.records.iter().filter(|record| record.position.revision == name.last).for_each(|record| digest.add(record));
     Ok(digest.digest())
 }

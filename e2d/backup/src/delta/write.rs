@@ -1,10 +1,12 @@
 //! Uploads deltas.
 
 use super::content::{download, encode};
-use super::{Delta, DeltaError, DeltaName, Pack, RecentDeltas, Stream, Summary};
+use super::{CheckedDelta, Delta, DeltaError, DeltaName, Pack, RecentDeltas, Stream, Summary};
+use crate::checksum::Checksum;
 use crate::keys::{DataKey, KeyError, KeyLocation, Keys};
 use crate::store::{Disposition, Store, StoreError, put_once};
 use e2d_core::base::id::Nonce;
+use e2d_core::state::branches::BranchId;
 use jiff::Timestamp;
 use prost::Message as _;
 use std::sync::Arc;
@@ -28,6 +30,8 @@ pub struct EncodedDelta {
     bytes: Vec<u8>,
     /// The encoded [`Summary`]; `None` if a record is invalid.
     summary: Option<Vec<u8>>,
+    /// The checksums before and after the delta.
+    pub(crate) ends: Option<(Checksum, Checksum)>,
 }
 
 impl EncodedDelta {
@@ -65,6 +69,13 @@ impl Writer {
 
     /// Encodes a delta for upload. `known_at` is when its last change was seen.
     pub async fn pack(&self, delta: Delta, known_at: Timestamp) -> Result<EncodedDelta, WriteError> {
+        self.pack_checked(delta.into(), known_at).await
+    }
+
+    /// Like [`Self::pack`], for a delta that states its checksums.
+    pub async fn pack_checked(&self, checked: CheckedDelta, known_at: Timestamp) -> Result<EncodedDelta, WriteError> {
+        let CheckedDelta { delta, checksums } = &checked;
+        let ends = checksums.first().copied().zip(checksums.last().copied());
         let name = DeltaName {
             stream: self.stream,
             last: delta.last(),
@@ -78,11 +89,12 @@ impl Writer {
         }
         let key = self.key.clone();
         let packed = tokio::task::spawn_blocking(move || {
-            (encode(&delta, &name, key.as_deref()), Summary::of(&delta).ok().map(|summary| summary.encode_to_vec()))
+            let summary = Summary::of(&checked).ok().map(|summary| summary.encode_to_vec());
+            (encode(&checked, &name, key.as_deref()), summary)
         })
         .await;
         let Ok((Ok(bytes), summary)) = packed else { return Err(WriteError::Unfit(name)) };
-        Ok(EncodedDelta { name, bytes, summary })
+        Ok(EncodedDelta { name, bytes, summary, ends })
     }
 
     /// Uploads a delta. Also succeeds if an earlier attempt already stored it.
@@ -112,6 +124,10 @@ impl Writer {
         self.key.is_some().then(|| self.stream.key_location(self.nonce))
     }
 
+    pub(crate) fn branch(&self) -> Option<BranchId> {
+        BranchId::of(self.nonce)
+    }
+
     pub(crate) fn has_written(&self, name: &DeltaName) -> bool {
         name.writer == self.nonce
     }
@@ -122,7 +138,7 @@ impl Writer {
     }
 
     /// Adds an uploaded delta to the current pack, and returns the pack once it is complete.
-    pub fn add_to_pack(&mut self, EncodedDelta { name, bytes, summary }: EncodedDelta) -> Option<Pack> {
+    pub fn add_to_pack(&mut self, EncodedDelta { name, bytes, summary, .. }: EncodedDelta) -> Option<Pack> {
         self.pack.take_if(|pack| pack.is_too_old_for(&name));
         let pack = self.pack.get_or_insert_with(|| Pack::starting_at(name, self.store.clone(), self.key.clone()));
         pack.add(name, bytes, summary);

@@ -1,11 +1,12 @@
 //! Copies deltas, merging consecutive ones to save requests.
 
 use super::coverage::Coverage;
-use super::{Plan, ReplicaError, Route, nonce, snapshots};
-use crate::auth;
-use crate::delta::{self, Delta, DeltaError, DeltaName, DeltaReader, Packs, RevisionDigest, Stream, Writer};
+use super::{Plan, ReplicaError, Route, fork_ids, snapshots};
+use crate::delta::{self, CheckedDelta, DeltaError, DeltaName, DeltaReader, Packs, RevisionDigest, Stream, Writer};
 use crate::restorable::Depth;
+use crate::{auth, branches};
 use e2d_core::base::id::{Epoch, Revision};
+use e2d_core::state::branches::BranchId;
 use jiff::SignedDuration;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -96,8 +97,8 @@ impl DeltaCopier {
         };
 
         // Rebuild `self.copied` from the replica's intact deltas. `reach` follows them up to the first gap.
-        let (intact, _) = self.route.auditor.intact_deltas(stream, start, self.depth).await?;
-        self.set_listing(stream, &intact);
+        let intact = self.route.auditor.intact_deltas(stream, start, self.depth).await?;
+        self.set_listing(stream, &intact.deltas);
         let copied_up_to = self.copied.reach(start);
         self.resume_after = Some(copied_up_to);
 
@@ -155,6 +156,13 @@ impl DeltaCopier {
         if !is_marked || !self.route.check_primary().await? {
             return Err(ReplicaError::Incomplete("its marker is missing, damaged or outdated".to_owned()));
         }
+
+        let record = branches::read(&*self.route.source.store).await?.branches;
+        if fork_ids(&record) != fork_ids(&plan.branches) {
+            return Err(ReplicaError::Incomplete("the primary store has begun another history".to_owned()));
+        }
+        self.route.copy_branches(&record).await?;
+
         match plan.replica_base {
             Some(base) => snapshots::check_present(&self.route, base).await,
             None => Ok(()),
@@ -220,7 +228,7 @@ impl DeltaCopier {
         reader.use_cache(&self.route.recent);
         let mut pending: Option<Batch> = None;
         let end = loop {
-            let next = match reader.next().await {
+            let next = match reader.next_checked().await {
                 Ok(Some((name, delta))) => Batch::of(name, delta),
                 end => break end.err(),
             };
@@ -238,24 +246,25 @@ impl DeltaCopier {
 
     /// Uploads a batch of consecutive source deltas to the replica as one delta, reads it back to verify it, and
     /// records it as copied. The writer, which holds the encryption key, is kept for the next batch only on success.
-    async fn upload(&mut self, Batch { last: newest_delta, delta, .. }: Batch) -> Result<(), ReplicaError> {
+    async fn upload(&mut self, Batch { last: newest_delta, merged, .. }: Batch) -> Result<(), ReplicaError> {
         let replica = &self.route.replica;
         // A failed or cancelled upload discards the writer: a retry may merge other deltas under the same name, which
         // must not reuse the encryption key. For the same reason, lost deltas are uploaded again by a new writer.
         let is_reupload = newest_delta.last <= self.written;
-        if is_reupload {
-            self.writer = None;
-        }
+        let branch = BranchId::of(newest_delta.writer);
+        self.writer.take_if(|writer| is_reupload || writer.branch() != branch);
+
         let writer = if let Some(writer) = self.writer.take() {
             writer
         } else {
-            let writer = Writer::new(replica.store.clone(), &replica.keys, newest_delta.stream, nonce()).await?;
+            let nonce = BranchId::nonce(branch, rand::random());
+            let writer = Writer::new(replica.store.clone(), &replica.keys, newest_delta.stream, nonce).await?;
             writer.check_key(&replica.keys).await?;
             writer
         };
 
         // `pack` adds a second to the timestamp. Subtract one, so that the copy has the same timestamp as the source.
-        let encoded = writer.pack(delta, newest_delta.timestamp() - SignedDuration::from_secs(1)).await?;
+        let encoded = writer.pack_checked(merged, newest_delta.timestamp() - SignedDuration::from_secs(1)).await?;
         let name = writer.put(&encoded).await?;
         writer.read_back(&encoded).await?;
 
@@ -273,29 +282,36 @@ struct Batch {
     /// The time of the first delta, in Unix seconds.
     started_at: i64,
     last: DeltaName,
-    delta: Delta,
+    merged: CheckedDelta,
     size_bytes: usize,
 }
 
 impl Batch {
-    fn of(name: DeltaName, delta: Delta) -> Self {
-        let size_bytes = delta.records.iter().map(|record| size_of_val(record) + record.value.len()).sum();
-        Self { started_at: name.written_at, last: name, delta, size_bytes }
+    fn of(name: DeltaName, merged: CheckedDelta) -> Self {
+        let size_bytes = merged.delta.records.iter().map(|record| size_of_val(record) + record.value.len()).sum();
+        Self { started_at: name.written_at, last: name, merged, size_bytes }
     }
 
-    /// A delta of a diverged history or from after a clock step stays separate, so that a restore still detects those.
+    /// A delta of another history or branch, or from after a clock step, stays separate, so that a restore still detects
+    /// those.
     fn accepts(&self, next: &Self) -> bool {
-        let (records, mut digest) = (&self.delta.records, RevisionDigest::at(self.delta.last()));
+        let (records, mut digest) = (&self.merged.delta.records, RevisionDigest::at(self.last.last));
         let start = records.partition_point(|record| record.position.revision < digest.revision());
         records[start..].iter().for_each(|record| digest.add(record));
-        (next.delta.follows, next.delta.joint) == (digest.revision(), digest.digest())
-            && (self.last.written_at..=self.started_at + MAX_SPAN_SECONDS).contains(&next.started_at)
-            && self.size_bytes + next.size_bytes <= MAX_MERGED_BYTES
+
+        let has_same_digest = (next.last.follows, next.merged.delta.joint) == (digest.revision(), digest.digest());
+        let has_same_checksum = self.merged.checksums.last() == next.merged.checksums.first();
+        let has_same_branch = BranchId::of(self.last.writer) == BranchId::of(next.last.writer);
+        let is_within_span = (self.last.written_at..=self.started_at + MAX_SPAN_SECONDS).contains(&next.started_at);
+        let fits = self.size_bytes + next.size_bytes <= MAX_MERGED_BYTES;
+        has_same_digest && has_same_checksum && has_same_branch && is_within_span && fits
     }
 
     fn append(&mut self, next: Self) {
-        self.delta.records.extend(next.delta.records);
-        self.delta.leases.extend(next.delta.leases);
+        let CheckedDelta { delta, checksums } = next.merged;
+        self.merged.delta.records.extend(delta.records);
+        self.merged.delta.leases.extend(delta.leases);
+        self.merged.checksums.extend(checksums.into_iter().skip(1));
         (self.last, self.size_bytes) = (next.last, self.size_bytes + next.size_bytes);
     }
 }

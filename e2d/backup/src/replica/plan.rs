@@ -8,6 +8,7 @@ use crate::retention::retention_candidates;
 use crate::snapshot::SnapshotName;
 use e2d_core::base::id::{Revision, SnapshotId};
 use e2d_core::protocol::retention::{DeltaEntry, Retention, Rules, SnapshotEntry};
+use e2d_core::state::branches::Branches;
 use e2d_core::state::epoch_log::EpochLog;
 use e2d_core::state::lineage::Lineage;
 use jiff::Timestamp;
@@ -38,6 +39,8 @@ impl From<&ListedSnapshot> for Base {
 pub struct Plan {
     pub(super) lineage: Lineage,
     pub(super) lineage_bytes: Vec<u8>,
+    /// The source's branch record.
+    pub(super) branches: Branches,
     /// The snapshots to copy, with the most urgent one last.
     pub(super) missing: Vec<ListedSnapshot>,
     pub(super) source_base: Option<Base>,
@@ -116,6 +119,7 @@ impl Plan {
             damaged: source_latest.and_then(unrepairable_copy).cloned(),
             lineage,
             lineage_bytes,
+            branches: Branches::default(),
             missing,
             kept,
             epoch_log,

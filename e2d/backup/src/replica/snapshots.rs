@@ -5,7 +5,7 @@ use super::{ReplicaError, Route, nonce};
 use crate::auth;
 use crate::keys::KeyError;
 use crate::snapshot::{
-    self, Check, MAX_CHECK_BYTES, MAX_MANIFEST_BYTES, Manifest, Outcome, Part, SnapshotName, StoredSnapshot,
+    self, MAX_CHECK_BYTES, MAX_MANIFEST_BYTES, Manifest, Outcome, Part, SnapshotName, StoredCheck, StoredSnapshot,
 };
 use crate::store::{Key, Span, Store, StoreError, put_or_repair};
 use e2d_core::base::id::NodeId;
@@ -114,5 +114,5 @@ async fn stored_size(store: &dyn Store, key: &Key) -> Result<Option<u64>, StoreE
 
 async fn stored_outcome(store: &dyn Store, name: SnapshotName) -> Result<Option<Outcome>, StoreError> {
     let found = store.get(&name.key(Part::Check), MAX_CHECK_BYTES).await?;
-    Ok(found.and_then(|object| Check::decode(&object.bytes)).map(|check| check.outcome))
+    Ok(found.and_then(|object| StoredCheck::decode(&object.bytes)).map(|stored| stored.check.outcome))
 }

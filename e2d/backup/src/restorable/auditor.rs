@@ -1,15 +1,19 @@
-//! Checks that the objects of the latest restore point still exist, and are whole.
+//! Checks that the objects of the latest restore point still exist, are whole, and are one history.
 //!
 //! A delta is downloaded only if this process neither uploaded it nor has read the listed version before. A snapshot's
 //! data is checked by its size. Corruption that changes neither a size nor a listing is left to restore drills.
 
-use crate::catalogue::Contents;
+use super::links::{Links, Walk};
+use crate::catalogue::{Contents, ListedSnapshot};
+use crate::checksum::Checksum;
 use crate::choice::{SelectionCriteria, Trust, choose};
-use crate::delta::{self, Chain, DeltaError, DeltaName, DeltaReader, EncodedDelta, Packs, Prefetch, Stream, Writer};
+use crate::delta::{
+    self, Chain, DeltaError, DeltaName, DeltaReader, EncodedDelta, Listing, Packs, Prefetch, Stream, Writer,
+};
 use crate::keys::{KeyError, KeyLocation, Keys};
-use crate::snapshot::MAX_MANIFEST_BYTES;
+use crate::snapshot::{MAX_MANIFEST_BYTES, recorded_checksum};
 use crate::store::{Key, Stamp, Store, Version};
-use e2d_core::base::id::{LineageId, Revision};
+use e2d_core::base::id::{LineageId, Revision, SnapshotId};
 use e2d_support::error::chain;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -25,8 +29,12 @@ pub struct Audit {
     pub revision: Option<Revision>,
     /// Why a later backup that the store lists cannot be used.
     pub damage: Option<String>,
-    /// The highest revision after the snapshot that is in two deltas. The audit does not check that they agree.
+    /// The highest revision after the snapshot that is in two deltas.
     pub overlap: Option<Revision>,
+    /// What the checksums show; `None` without a verified snapshot, and after a [`Depth::Quick`] audit.
+    pub links: Option<Links>,
+    /// Whether the store has deltas after the snapshot that are not of the live history.
+    pub has_other_history: bool,
 }
 
 /// How thoroughly deltas are checked.
@@ -48,12 +56,33 @@ pub struct Auditor {
 
 #[derive(Default)]
 struct Checked {
-    /// The size of each intact delta, and its stamp once a listing has shown it.
-    deltas: BTreeMap<DeltaName, (u64, Option<Stamp>)>,
+    deltas: BTreeMap<DeltaName, IntactDelta>,
+    /// The checksum of the last snapshot that had one. An older release drops it when it records a drill.
+    snapshot: Option<(SnapshotId, Checksum)>,
     /// The version of each data key that could be unwrapped.
     keys: BTreeMap<Key, Version>,
     /// The data key of this process's next deltas, until an audit finds it unusable.
     writer_key: Option<KeyLocation>,
+}
+
+#[derive(Clone, Copy)]
+struct IntactDelta {
+    size_bytes: u64,
+    /// `None` until a listing has shown the delta.
+    stamp: Option<Stamp>,
+    /// The checksums before and after it; `None` if an older release wrote it.
+    ends: Option<(Checksum, Checksum)>,
+    /// Its checksum where the snapshot or another delta ends, once that was needed.
+    inner: Option<(Revision, Checksum)>,
+}
+
+/// The readable deltas that extend past a revision.
+pub(crate) struct Intact {
+    /// Sorted by their last revision.
+    pub(crate) deltas: Vec<DeltaName>,
+    /// The error of a delta that is not readable.
+    unusable: Option<DeltaError>,
+    has_other_history: bool,
 }
 
 impl Auditor {
@@ -65,7 +94,7 @@ impl Auditor {
     /// Notes the size of a delta that this process has uploaded, which saves its download.
     pub fn on_uploaded(&self, delta: &EncodedDelta) {
         let (name, size_bytes) = delta.name_and_size();
-        self.checked().deltas.insert(name, (size_bytes, None));
+        self.checked().deltas.insert(name, IntactDelta { size_bytes, stamp: None, ends: delta.ends, inner: None });
     }
 
     /// Makes every audit check this writer's data key, which must outlast the deltas that have used it so far.
@@ -96,24 +125,76 @@ impl Auditor {
         let choice = choose(snapshots, &criteria);
         let skipped = choice.passed_over.first().map(|skipped| format!("snapshot {}: {}", skipped.name, skipped.why));
         let Some(base) = choice.chosen.filter(|listed| listed.stream() == stream) else {
-            return Ok(Audit { revision: None, damage: skipped, overlap: None });
+            return Ok(Audit { revision: None, damage: skipped, overlap: None, links: None, has_other_history: false });
         };
 
-        let (intact, unusable) = self.intact_deltas(stream, base.revision(), depth).await?;
-        let overlap = intact.windows(2).filter(|pair| pair[1].follows < pair[0].last).map(|pair| pair[0].last).max();
-        let reaches = Chain::find(intact, base.revision(), Revision(i64::MAX)).reaches;
-        Ok(Audit { revision: Some(reaches), damage: unusable.map(|error| chain(&error)).or(skipped), overlap })
+        let Intact { deltas, unusable, has_other_history } = self.intact_deltas(stream, base.revision(), depth).await?;
+        let links = match depth {
+            Depth::Full => Some(self.follow_checksums(base, &deltas).await?),
+            Depth::Quick => None,
+        };
+
+        let overlap = deltas.windows(2).filter(|pair| pair[1].follows < pair[0].last).map(|pair| pair[0].last).max();
+        let reaches = Chain::find(deltas, base.revision(), Revision(i64::MAX)).reaches;
+        let damage = unusable.map(|error| chain(&error)).or(skipped);
+        Ok(Audit { revision: Some(reaches), damage, overlap, links, has_other_history })
     }
 
-    /// Lists the readable deltas that extend past a revision, and returns the error of one that is not.
+    /// Holds each delta against the end of the one before it, so that two overlapping ones are compared too.
+    async fn follow_checksums(&self, base: &ListedSnapshot, deltas: &[DeltaName]) -> Result<Links, DeltaError> {
+        let mut walk = Walk::from_snapshot(base.revision(), self.snapshot_checksum(base).await?);
+
+        for name in deltas {
+            if name.follows > walk.revision {
+                continue;
+            }
+
+            let here = self.delta_checksum(*name, walk.revision).await?;
+            let after = self.delta_checksum(*name, name.last).await?;
+            if !walk.extend(here, name.last, after) {
+                return Ok(Links::Broken { revision: walk.revision });
+            }
+        }
+        Ok(walk.finish())
+    }
+
+    async fn snapshot_checksum(&self, listed: &ListedSnapshot) -> Result<Option<Checksum>, DeltaError> {
+        let id = listed.archive.id;
+        if let Some((_, checksum)) = self.checked().snapshot.filter(|(known, _)| *known == id) {
+            return Ok(Some(checksum));
+        }
+
+        let checksum = recorded_checksum(&*self.store, &listed.archive).await.map_err(DeltaError::List)?;
+        self.checked().snapshot = checksum.map(|checksum| (id, checksum));
+        Ok(checksum)
+    }
+
+    /// Returns the checksum that an intact delta states for a revision. One between its ends takes a download.
+    async fn delta_checksum(&self, name: DeltaName, revision: Revision) -> Result<Option<Checksum>, DeltaError> {
+        let known = self.checked().deltas.get(&name).copied();
+        match known {
+            Some(IntactDelta { ends: None, .. }) => return Ok(None),
+            Some(IntactDelta { ends: Some((before, _)), .. }) if revision == name.follows => return Ok(Some(before)),
+            Some(IntactDelta { ends: Some((_, after)), .. }) if revision == name.last => return Ok(Some(after)),
+            Some(IntactDelta { inner: Some((at, checksum)), .. }) if at == revision => return Ok(Some(checksum)),
+            _ => {}
+        }
+
+        let checksum = delta::download_checked(&*self.store, &self.keys, name).await?.checksum_at(revision);
+        if let Some(intact) = self.checked().deltas.get_mut(&name) {
+            intact.inner = checksum.map(|checksum| (revision, checksum));
+        }
+        Ok(checksum)
+    }
+
     pub(crate) async fn intact_deltas(
         &self,
         stream: Stream,
         after: Revision,
         depth: Depth,
-    ) -> Result<(Vec<DeltaName>, Option<DeltaError>), DeltaError> {
-        let mut listed =
-            delta::list_versions(&*self.store, &self.keys, stream, after).await.map_err(DeltaError::List)?;
+    ) -> Result<Intact, DeltaError> {
+        let listing = delta::list_versions(&*self.store, &self.keys, stream, after, Revision(i64::MAX)).await;
+        let Listing { deltas: mut listed, has_other_history } = listing.map_err(DeltaError::List)?;
         self.checked().deltas.retain(|name, _| name.stream == stream && name.last > after);
 
         let mut unusable = None;
@@ -125,7 +206,7 @@ impl Auditor {
             }
             unusable.get_or_insert(error);
         }
-        Ok((listed.into_keys().collect(), unusable))
+        Ok(Intact { deltas: listed.into_keys().collect(), unusable, has_other_history })
     }
 
     /// Checks deltas and their data keys, up to the first that cannot be read.
@@ -134,9 +215,10 @@ impl Auditor {
         let mut reader = DeltaReader::new(&self.store, &self.keys, &unchecked, Packs::Ignore)
             .await
             .with_prefetch(Prefetch::LowMemory);
-        while let Some((name, _)) = reader.next().await? {
+        while let Some((name, read)) = reader.next_checked().await? {
             let (size_bytes, stamp) = listed[&name];
-            self.checked().deltas.insert(name, (size_bytes, Some(stamp)));
+            let ends = read.checksum_at(name.follows).zip(read.checksum_at(name.last));
+            self.checked().deltas.insert(name, IntactDelta { size_bytes, stamp: Some(stamp), ends, inner: None });
         }
 
         let by_writer: BTreeMap<_, _> =
@@ -154,9 +236,7 @@ impl Auditor {
         let mut unchecked = Vec::new();
         for (name, &(size_bytes, stamp)) in listed {
             let is_trusted = match checked.deltas.get_mut(name) {
-                Some((known_bytes, known_stamp)) => {
-                    *known_bytes == size_bytes && *known_stamp.get_or_insert(stamp) == stamp
-                }
+                Some(known) => known.size_bytes == size_bytes && *known.stamp.get_or_insert(stamp) == stamp,
                 None => depth == Depth::Quick,
             };
             if !is_trusted {

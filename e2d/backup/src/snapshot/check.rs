@@ -8,6 +8,7 @@ use super::decode::Checksums;
 use super::read::{FetchError, fetch_to_temp_with};
 use super::temp_file::TempFile;
 use super::{Part, SnapshotName, StoredSnapshot};
+use crate::checksum::Checksum;
 use crate::database::{Database, DatabaseError, Facts};
 use crate::keys::Keys;
 use crate::store::{Condition, Disposition, Store, StoreError};
@@ -46,6 +47,31 @@ pub struct Check {
     /// The latest restore drill of this snapshot. Later checks preserve it, because they test something else.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub drill: Option<Drill>,
+}
+
+/// A `.check` object, which also has what the released [`Check`] cannot take.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct StoredCheck {
+    #[serde(flatten)]
+    pub(crate) check: Check,
+    /// The checksum of a sound snapshot's keys. Older releases neither write nor keep it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) checksum: Option<Checksum>,
+}
+
+/// What reading a snapshot back has found.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct Examined {
+    pub outcome: Outcome,
+    /// The checksum of a sound snapshot's keys.
+    pub checksum: Option<Checksum>,
+}
+
+impl From<Outcome> for Examined {
+    fn from(outcome: Outcome) -> Self {
+        Self { outcome, checksum: None }
+    }
 }
 
 /// A restore drill: the snapshot and its deltas were restored as a test, and compared with the cluster.
@@ -163,8 +189,8 @@ pub async fn check(
     nonce: Nonce,
     checked_at: Timestamp,
 ) -> Result<Check, CheckError> {
-    let outcome = read_back(store, keys, snapshot, scratch).await?;
-    record_check(store, snapshot, outcome, by, nonce, checked_at).await
+    let examined = examine(store, keys, snapshot, scratch).await?;
+    record_examined(store, snapshot, examined, by, nonce, checked_at).await
 }
 
 /// Like [`check`], for a snapshot that the caller has just written, or copied from a verified one.
@@ -180,8 +206,8 @@ pub async fn check_written(
     nonce: Nonce,
     checked_at: Timestamp,
 ) -> Result<Check, CheckError> {
-    let outcome = read_back_with(store, keys, snapshot, scratch, Checksums::StoredOnly).await?;
-    record_check(store, snapshot, outcome, by, nonce, checked_at).await
+    let examined = read_back_with(store, keys, snapshot, scratch, Checksums::StoredOnly).await?;
+    record_examined(store, snapshot, examined, by, nonce, checked_at).await
 }
 
 /// Verifies a snapshot without storing the result, for callers with read-only access.
@@ -191,7 +217,24 @@ pub async fn read_back(
     snapshot: &StoredSnapshot,
     scratch: &Utf8Path,
 ) -> Result<Outcome, CheckError> {
+    Ok(examine(store, keys, snapshot, scratch).await?.outcome)
+}
+
+/// Like [`read_back`], with the checksum of the snapshot's keys.
+pub async fn examine(
+    store: &dyn Store,
+    keys: &Keys,
+    snapshot: &StoredSnapshot,
+    scratch: &Utf8Path,
+) -> Result<Examined, CheckError> {
     read_back_with(store, keys, snapshot, scratch, Checksums::Both).await
+}
+
+/// Returns the checksum that the verification of a snapshot has recorded.
+pub async fn recorded_checksum(store: &dyn Store, snapshot: &StoredSnapshot) -> Result<Option<Checksum>, StoreError> {
+    let object = store.get(&snapshot.name().key(Part::Check), MAX_CHECK_BYTES).await?;
+    let stored = object.and_then(|object| StoredCheck::decode(&object.bytes));
+    Ok(stored.filter(|stored| stored.check.archive == snapshot.id).and_then(|stored| stored.checksum))
 }
 
 async fn read_back_with(
@@ -200,12 +243,12 @@ async fn read_back_with(
     snapshot: &StoredSnapshot,
     scratch: &Utf8Path,
     checksums: Checksums,
-) -> Result<Outcome, CheckError> {
+) -> Result<Examined, CheckError> {
     let claimed = snapshot.manifest.revision;
     let verify = move |temp_file| verify_database(temp_file, claimed);
     match fetch_to_temp_with(store, keys, snapshot, scratch, (checksums, true), &AtomicU64::new(0), verify).await {
         Ok(examined) => examined.map_err(CheckError::Scratch),
-        Err(error) if error.is_damage() => Ok(damaged(&error)),
+        Err(error) if error.is_damage() => Ok(damaged(&error).into()),
         Err(error) => Err(CheckError::Fetch(error)),
     }
 }
@@ -219,10 +262,28 @@ pub async fn record_check(
     nonce: Nonce,
     checked_at: Timestamp,
 ) -> Result<Check, CheckError> {
+    record_examined(store, snapshot, outcome.into(), by, nonce, checked_at).await
+}
+
+/// Like [`record_check`], for the result of [`examine`].
+pub async fn record_examined(
+    store: &dyn Store,
+    snapshot: &StoredSnapshot,
+    Examined { outcome, checksum }: Examined,
+    by: NodeId,
+    nonce: Nonce,
+    checked_at: Timestamp,
+) -> Result<Check, CheckError> {
     let epoch = snapshot.manifest.epoch;
     let check = Check { format: FORMAT, archive: snapshot.id, epoch, nonce, checked_at, by, outcome, drill: None };
-    let with_drill = |before: Option<Check>| Check { drill: before.and_then(|before| before.drill), ..check.clone() };
-    update_check(store, snapshot, |before| Some(with_drill(before))).await.map(|written| written.unwrap_or(check))
+
+    let merge = |before: Option<StoredCheck>| {
+        let earlier_checksum = before.as_ref().filter(|before| before.check.outcome == check.outcome);
+        let checksum = checksum.or(earlier_checksum.and_then(|before| before.checksum));
+        let drill = before.and_then(|before| before.check.drill);
+        Some(StoredCheck { check: Check { drill, ..check.clone() }, checksum })
+    };
+    update_check(store, snapshot, merge).await.map(|written| written.unwrap_or(check))
 }
 
 /// Marks a snapshot as damaged, replacing any earlier check. Every catalogue reader sees it at its next read.
@@ -249,19 +310,22 @@ pub async fn record_drill(
     drill: &Drill,
     nonce: Nonce,
 ) -> Result<bool, CheckError> {
-    let with_drill = |before: Check| Check { drill: Some(drill.clone()), nonce, ..before };
+    let with_drill = |StoredCheck { check, checksum }| StoredCheck {
+        check: Check { drill: Some(drill.clone()), nonce, ..check },
+        checksum,
+    };
     update_check(store, snapshot, |before| before.map(with_drill)).await.map(|written| written.is_some())
 }
 
-fn verify_database(mut temp_file: TempFile, claimed: Revision) -> Result<Outcome, DatabaseError> {
-    match Database::open(temp_file.file()).and_then(|mut database| database.facts()) {
-        Ok(facts) if facts.revision < claimed => {
+fn verify_database(mut temp_file: TempFile, claimed: Revision) -> Result<Examined, DatabaseError> {
+    match Database::open(temp_file.file()).and_then(|mut database| database.facts_and_checksum()) {
+        Ok((facts, _)) if facts.revision < claimed => {
             let reason = format!("revision mismatch: database has {}, manifest has {claimed}", facts.revision);
-            Ok(Outcome::Damaged { reason })
+            Ok(Outcome::Damaged { reason }.into())
         }
-        Ok(facts) => Ok(Outcome::Sound(facts.into())),
+        Ok((facts, checksum)) => Ok(Examined { outcome: Outcome::Sound(facts.into()), checksum: Some(checksum) }),
         Err(error @ DatabaseError::Bolt(crate::bolt::BoltError::Io(_))) => Err(error),
-        Err(error) => Ok(damaged(&error)),
+        Err(error) => Ok(damaged(&error).into()),
     }
 }
 
@@ -288,13 +352,13 @@ pub(crate) fn truncate_reason(reason: &str) -> String {
     reason.chars().take(MAX_REASON_CHARS).collect()
 }
 
-impl Check {
+impl StoredCheck {
     /// Parses a `.check` object. Returns `None` if it is invalid or has an unsupported format, so that it is ignored.
     pub(crate) fn decode(bytes: &[u8]) -> Option<Self> {
         if bytes.len() > MAX_CHECK_BYTES {
             return None;
         }
-        serde_json::from_slice(bytes).ok().filter(|check: &Self| check.format == FORMAT)
+        serde_json::from_slice(bytes).ok().filter(|stored: &Self| stored.check.format == FORMAT)
     }
 
     fn encode(&self) -> Vec<u8> {
@@ -311,7 +375,7 @@ impl Check {
 async fn update_check(
     store: &dyn Store,
     snapshot: &StoredSnapshot,
-    update: impl Fn(Option<Check>) -> Option<Check>,
+    update: impl Fn(Option<StoredCheck>) -> Option<StoredCheck>,
 ) -> Result<Option<Check>, CheckError> {
     let name = snapshot.name();
     let key = name.key(Part::Check);
@@ -320,11 +384,12 @@ async fn update_check(
     let mut attempts = 0;
     loop {
         let object = store.get(&key, MAX_CHECK_BYTES).await.map_err(failed)?;
-        let stored = object.as_ref().and_then(|object| Check::decode(&object.bytes));
-        let current = stored.filter(|stored| stored.archive == snapshot.id);
-        let Some(check) = update(current) else { return Ok(None) };
+        let stored = object.as_ref().and_then(|object| StoredCheck::decode(&object.bytes));
+        let current = stored.filter(|stored| stored.check.archive == snapshot.id);
+        let Some(updated) = update(current) else { return Ok(None) };
 
-        let bytes = check.encode();
+        let bytes = updated.encode();
+        let check = updated.check;
         let condition = match object {
             Some(object) if object.bytes == bytes => return Ok(Some(check)),
             Some(object) => Condition::Matches(object.version),

@@ -1,5 +1,6 @@
 //! Tests that deltas replay identically onto a real database however they are split, or fail with a specific error.
 
+mod histories;
 mod packs;
 mod replicas;
 
