@@ -4,6 +4,7 @@ mod findings;
 
 use crate::continuity::Discontinuity;
 use crate::lease::Response;
+use crate::revisions::Revisions;
 use crate::state::{Agent, Connection, Stop, Stored};
 use crate::{Checksum, DeltaChecksum};
 use e2d_core::base::id::{ClusterId, Epoch, MemberId, Nonce, Revision};
@@ -80,7 +81,7 @@ impl Agent {
             cluster,
             member,
             position: None,
-            first_revision: None,
+            revisions: Revisions::default(),
             backlog: Backlog::default(),
             confirmed_epoch: None,
             knowledge: None,
@@ -108,7 +109,7 @@ impl Agent {
         let EtcdPoll { started_at: at, term, position, size, members, has_corrupt_alarm, full } = poll;
         let Some(connection) = &mut self.connection else { return };
         connection.position = Some(Seen { value: position, at });
-        connection.first_revision.get_or_insert(Seen { value: position.revision, at: self.world.now });
+        connection.revisions.record(position.revision, self.world.now);
 
         // No decision of an agent depends on etcd's leader, and no admin call is relayed to it.
         let status = Status { leader: None, term, index: position.index, revision: position.revision, learner: false };

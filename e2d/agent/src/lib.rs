@@ -25,6 +25,7 @@ pub mod lease;
 pub mod lineage;
 mod plan;
 mod report;
+mod revisions;
 mod state;
 
 pub use code::Code;

@@ -2,6 +2,7 @@
 
 use crate::continuity::{Comparison, Discontinuity, Knowledge, Proof, Trail, Verdict};
 use crate::lease::{Election, Holder};
+use crate::revisions::Revisions;
 use crate::{DeltaChecksum, Problem, Report, Source};
 use e2d_core::base::id::{ClusterId, Epoch, MemberId, NodeId, Nonce, Revision};
 use e2d_core::base::time::Moment;
@@ -95,8 +96,7 @@ pub(crate) struct Connection {
     pub(crate) member: MemberId,
     /// The latest linearizable poll.
     pub(crate) position: Option<Seen<Position>>,
-    /// The revision of the first poll, and when that ended. Only later revisions of a copy can differ from the original's.
-    pub(crate) first_revision: Option<Seen<Revision>>,
+    pub(crate) revisions: Revisions,
     pub(crate) backlog: Backlog,
     /// The last epoch that had this etcd's writes. The backlog says nothing about a later one.
     pub(crate) confirmed_epoch: Option<Epoch>,

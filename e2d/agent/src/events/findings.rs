@@ -93,7 +93,7 @@ impl Agent {
     }
 
     fn first_revision(&self) -> Option<Revision> {
-        self.connection.as_ref()?.first_revision.map(|seen| seen.value)
+        self.connection.as_ref()?.revisions.first()
     }
 
     fn with_known_break(&self, finding: Finding, stored: Option<&StoredEpoch>) -> Finding {

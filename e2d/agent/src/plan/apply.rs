@@ -71,8 +71,7 @@ impl Agent {
 
         let is_elsewhere =
             connection.position.is_some_and(|own| own.at > *seen_at && !own.value.may_follow(source.position));
-        let is_writer_behind =
-            connection.first_revision.is_some_and(|own| own.at < *polled_after && own.value > source.position.revision);
+        let is_writer_behind = connection.revisions.before(*polled_after) > Some(source.position.revision);
         let has_other_keys =
             matches!(self.verdict_on(writer.epoch), Some(Verdict::Broken(why)) if why.is_other_history());
         (is_elsewhere || is_writer_behind || has_other_keys).then_some(writer)

@@ -1,6 +1,6 @@
 //! Judges the agents by what etcd and the store really hold.
 
-use super::etcd::Keys;
+use super::etcd::{Cluster, Keys};
 use super::process::Process;
 use super::store::{Snapshot, unix_seconds};
 use super::{COPY, Link, Mutant, ORIGINAL, Owner, Sim};
@@ -315,7 +315,9 @@ fn track_copy(sim: &mut Sim) {
         let process = sim.hosts[host].process.as_ref().filter(|_| is_unhindered(sim, host));
         process.is_some_and(|process| process.agent.writes() && process.agent.is_healthy())
     };
-    let has_diverged = !sim.histories.contains(copy.keys, original.keys_at(now - MAX_LAG));
+    let lacks_writes_of =
+        |cluster: &Cluster, other: &Cluster| !sim.histories.contains(cluster.keys, other.keys_at(now - MAX_LAG));
+    let has_diverged = lacks_writes_of(copy, original) || lacks_writes_of(original, copy);
     let can_compare = is_unhindered(sim, copy_host) && !sim.hosts[copy_host].is_disk_full;
     let is_watching = has_diverged && can_compare && (0..copy_host).any(is_writer);
 
