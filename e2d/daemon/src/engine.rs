@@ -6,10 +6,12 @@
 
 pub(crate) mod audit;
 pub(crate) mod auth_recorder;
+pub(crate) mod branch;
 pub(crate) mod bucket_rules;
 pub(crate) mod delta_writer;
 pub(crate) mod drill;
 pub(crate) mod health;
+mod live_checksums;
 pub(crate) mod pace;
 pub(crate) mod poller;
 pub(crate) mod progress;
@@ -29,6 +31,7 @@ use e2d_core::base::id::Revision;
 use e2d_core::base::time::Moment;
 use e2d_core::observe::Policy;
 use e2d_etcd::client::{CallError, Client};
+use live_checksums::LiveChecksums;
 use replica::Replicator;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -78,6 +81,7 @@ pub(crate) struct Engine {
     /// Cancelled by a driver that waits for the last delta before it exits.
     pub(crate) stopping: CancellationToken,
     auditor: Arc<Auditor>,
+    checksums: LiveChecksums,
     /// Keeps the listing cursors between prunes.
     pruner: Mutex<Pruner>,
 }
@@ -92,6 +96,7 @@ impl Engine {
     ) -> Arc<Self> {
         Arc::new(Self {
             auditor: Arc::new(Auditor::new(store.clone(), keys.clone())),
+            checksums: LiveChecksums::default(),
             store,
             keys,
             replica,

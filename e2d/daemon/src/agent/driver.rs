@@ -12,6 +12,7 @@ use super::{Context, notify_systemd, observe, saved};
 use crate::admin::request::Request;
 use crate::agent_store::{self, Opened, Standing};
 use crate::code::Code;
+use crate::engine::delta_writer::Recording;
 use crate::engine::health::BackupHealth;
 use crate::engine::pace::SETTLED_POLL_INTERVAL;
 use crate::engine::poller::{self, RestoreChecks};
@@ -195,7 +196,10 @@ impl Driver {
         send_if_changed(&self.store_pace, (interval, assignments.polls_requested));
 
         if let Some(session) = &self.session {
-            send_if_changed(&session.recording, assignments.deltas);
+            send_if_changed(
+                &session.recording,
+                assignments.deltas.map(|stream| Recording::of(stream, &self.agent.world)),
+            );
             send_if_changed(&session.audit, assignments.audit);
         }
         if self.agent.election().term().is_none() {

@@ -4,12 +4,12 @@ use super::event::{Outcome, SessionEvent};
 use super::{Context, EVENT_QUEUE, allocator};
 use crate::admin::request::Request;
 use crate::config::{SiteConfig, etcd_path};
+use crate::engine::delta_writer::Recording;
 use crate::engine::{Engine, Etcd, audit, delta_writer};
 use crate::source::{AuthReader, Connection};
 use e2d_core::base::version::Release;
 use e2d_core::decision::action::Action;
 use e2d_core::observe::World;
-use e2d_core::plan::deltas::DeltaStream;
 use e2d_core::protocol::audit::Duty;
 use e2d_core::protocol::upgrade;
 use e2d_etcd::client::{CallError, Client};
@@ -43,7 +43,7 @@ pub(super) struct Session {
     events: mpsc::Sender<SessionEvent>,
     pub(super) inbox: mpsc::Receiver<SessionEvent>,
     /// What the delta writer should record.
-    pub(super) recording: watch::Sender<Option<DeltaStream>>,
+    pub(super) recording: watch::Sender<Option<Recording>>,
     pub(super) audit: watch::Sender<Option<Duty>>,
     /// The operators who wait for the snapshot in progress.
     pub(super) saving: Vec<Request>,

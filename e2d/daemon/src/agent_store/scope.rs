@@ -146,12 +146,16 @@ pub(crate) async fn narrow(
     let scope = Scope { epoch, has_ended: epoch < lineage.epoch, others, highest };
 
     lineage.epoch = epoch;
+    keep_epoch(contents, epoch);
+    follow_deltas(store, keys, contents).await?;
+    Ok(Some(scope))
+}
+
+pub(crate) fn keep_epoch(contents: &mut Contents, epoch: Epoch) {
     contents.archives.retain(|listed| listed.stream().epoch == epoch);
     contents.damaged.retain(|damaged| damaged.name.epoch == epoch);
     contents.unreadable.retain(|unreadable| unreadable.name.epoch == epoch);
     contents.incomplete.retain(|name| name.epoch == epoch);
-    follow_deltas(store, keys, contents).await?;
-    Ok(Some(scope))
 }
 
 /// Returns whether a store without a lineage object is an agent's replica, which has a placeholder under that key.
@@ -221,7 +225,7 @@ fn oldest_revision(listed: &ListedSnapshot) -> Revision {
 }
 
 /// Finds how far the epoch's deltas reach. The catalogue does that only for the latest epochs, and only on request.
-async fn follow_deltas(store: &dyn Store, keys: &Keys, contents: &mut Contents) -> Result<(), StoreError> {
+pub(crate) async fn follow_deltas(store: &dyn Store, keys: &Keys, contents: &mut Contents) -> Result<(), StoreError> {
     let base = contents.archives.iter().max_by_key(|listed| (listed.verified.is_some(), listed.revision()));
     let Some(base) = base else { return Ok(()) };
     let stream = base.stream();

@@ -27,6 +27,7 @@ pub(super) enum Code {
     RestoreTimeAmbiguous,
     RevisionAmbiguous,
     EpochUnavailable,
+    BranchUnavailable,
     RestoreIntoDataDir,
     KeyNotFound,
     KeyRestoreRefused,

@@ -6,6 +6,7 @@ mod delete_epoch;
 mod drill;
 mod epoch;
 mod export;
+mod histories;
 mod import;
 mod list;
 mod progress;

@@ -1,15 +1,19 @@
 //! Checks what a restore from a store would get, and compares that with what the daemon reports.
 
 use super::Checks;
+use crate::code::Code;
 use crate::config::{Replica, SiteConfig, StoreAccess};
 use crate::proto::StatusReply;
+use crate::status::code::Code as StatusCode;
 use crate::store;
 use e2d_backup::catalogue::{self, ListedSnapshot};
 use e2d_backup::choice::{SelectionCriteria, Trust, choose};
 use e2d_backup::delta::Stream;
 use e2d_backup::lineage;
 use e2d_backup::replica::KeyedStore;
-use e2d_backup::restorable::{Auditor, Depth, epoch_end, find_gap, last_written, latest_revision, unverified_after};
+use e2d_backup::restorable::{
+    Auditor, Depth, Links, epoch_end, find_gap, last_written, latest_revision, unverified_after,
+};
 use e2d_core::base::id::{Epoch, LineageId, Revision};
 use e2d_core::state::lineage::Lineage;
 use e2d_support::error::chain;
@@ -31,6 +35,8 @@ struct StoreAudit {
     /// The highest revision that is known to have been backed up.
     written: Revision,
     damage: Option<String>,
+    /// Whether an older release wrote a part of the restore point.
+    lacks_checksums: bool,
 }
 
 impl StoreAudit {
@@ -87,7 +93,7 @@ async fn read(access: &StoreAccess) -> Option<Result<StoreAudit, Cause>> {
 }
 
 fn report(checks: &mut Checks, name: &str, found: StoreAudit, status: Option<&StatusReply>, fix: &str) {
-    let StoreAudit { url, restorable, written, damage, .. } = found;
+    let StoreAudit { url, restorable, written, damage, lacks_checksums, .. } = found;
     let reported = status.and_then(|status| reported_revision(status, &url));
     let expected = written.max(reported.unwrap_or_default());
     if restorable < expected {
@@ -98,12 +104,26 @@ fn report(checks: &mut Checks, name: &str, found: StoreAudit, status: Option<&St
         let etcd = status.filter(|status| status.serves && reported.is_some());
         let is_behind = etcd.is_some_and(|status| restorable.0 < status.revision && is_catching_up(status));
         let etcd = etcd.map(|status| format!("; etcd was at revision {}", status.revision)).unwrap_or_default();
-        if is_behind {
+        let unproved = if lacks_checksums { "; unproved, because an older release wrote these backups" } else { "" };
+        if let Some(contradiction) = status.filter(|_| reported.is_some()).and_then(contradiction) {
+            checks.fail(name, format!("revision {restorable} is not etcd's: {contradiction}"), "see `e2d status`");
+        } else if is_behind {
             checks.warn(name, format!("only revision {restorable}{etcd}"), "see why with `e2d status`");
         } else {
-            checks.ok(name, format!("revision {restorable}{etcd}"));
+            checks.ok(name, format!("revision {restorable}{etcd}{unproved}"));
         }
     }
+}
+
+/// Returns the daemon's finding that the live backups are of another history than its etcd.
+fn contradiction(status: &StatusReply) -> Option<&str> {
+    let codes = [
+        Code::BackupsAhead.to_string(),
+        StatusCode::OtherHistoryLive.to_string(),
+        StatusCode::CopyCheckPending.to_string(),
+    ];
+    let mut conditions = status.degraded.iter().chain(&status.waiting);
+    conditions.find(|condition| codes.contains(&condition.reason)).map(|condition| condition.message.as_str())
 }
 
 /// Returns whether the daemon lacks more than the writes that wait for their delta.
@@ -149,12 +169,25 @@ async fn inspect(KeyedStore { store, keys }: &KeyedStore, lineage: &[u8]) -> Res
     let auditor = Auditor::new(store.clone(), keys.clone());
     let audit = auditor.audit(&contents, lineage.lineage, latest.stream(), Depth::Full).await?;
     // `latest` can be ahead of the audit, which ignores the final snapshot of a pause.
-    let intact = latest.revision().max(audit.revision.unwrap_or_default());
+    let mut intact = latest.revision().max(audit.revision.unwrap_or_default());
+    let mut damage = audit.damage;
+    if let Some(Links::Broken { revision }) = audit.links {
+        intact = latest.revision().max(revision);
+        damage = Some(format!("the backups have two different histories at revision {revision}"));
+    }
+
     // If the snapshot is from an earlier epoch, writes after that epoch's end were discarded by a restore.
     let restorable = epoch_end(&contents, &lineage, latest).map_or(intact, |end| intact.min(end));
 
     let unverified = unverified_after(&contents, latest).map(|later| {
         format!("a later snapshot is not verified; run `e2d snapshot verify {}` on a node", later.archive.id)
     });
-    Ok(StoreAudit { epoch, restorable, written, damage: unverified.or(audit.damage), ..StoreAudit::default() })
+    Ok(StoreAudit {
+        epoch,
+        restorable,
+        written,
+        damage: unverified.or(damage),
+        lacks_checksums: audit.links == Some(Links::Unproved),
+        ..StoreAudit::default()
+    })
 }

@@ -1,10 +1,11 @@
 //! Audits the backup store while this node writes the backups, as [`e2d_core::protocol::audit`] decides.
 
 use super::Engine;
+use super::branch::stream_of;
 use e2d_backup::catalogue::Reader;
-use e2d_backup::delta::Stream;
-use e2d_backup::restorable::{Audit, Auditor, Depth};
+use e2d_backup::restorable::{Audit, Auditor, Depth, Links};
 use e2d_core::base::time::Moment;
+use e2d_core::observe::Proof;
 use e2d_core::protocol::audit::Duty;
 use e2d_core::state::local_state::Membership;
 use e2d_support::error::chain;
@@ -23,6 +24,9 @@ const IDLE_FACTOR: u32 = 100;
 const TIMEOUT: Duration = Duration::from_mins(1);
 /// How many of the newest snapshots are searched for the one that a restore would use.
 const RECENT_SNAPSHOTS: usize = 32;
+/// How long, and in which steps, an audit waits for the watch to reach a backup that another node has just written.
+const WATCH_DELAY: Duration = Duration::from_secs(2);
+const WATCH_POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// An audit that started at `at`.
 #[derive(Debug)]
@@ -30,6 +34,7 @@ pub(crate) struct Audited {
     pub(crate) duty: Box<Duty>,
     pub(super) at: Moment,
     pub(crate) result: Result<Audit, String>,
+    pub(crate) proof: Proof,
 }
 
 /// Runs audits until the driver exits.
@@ -44,18 +49,41 @@ pub(crate) async fn run(
         let at = engine.now();
         let started = Instant::now();
         let result = store.audit(&duty.membership, Depth::Full, TIMEOUT).await;
+        let proof = prove(&engine, result.as_ref().ok().and_then(|audit| audit.links)).await;
 
+        let awaits_proof = duty.compared_at.is_some() && proof == Proof::Inconclusive;
         let interval = match result {
             Err(_) => MIN_INTERVAL,
+            Ok(_) if awaits_proof => MIN_INTERVAL,
             Ok(_) if engine.is_billed_per_request() => MAX_INTERVAL,
             Ok(_) => (started.elapsed() * IDLE_FACTOR).clamp(MIN_INTERVAL, MAX_INTERVAL),
         };
-        if events.send(Audited { duty: Box::new(duty), at, result }.into()).await.is_err() {
+        if events.send(Audited { duty: Box::new(duty), at, result, proof }.into()).await.is_err() {
             return;
         }
 
-        let is_urgent = |next: &Option<Duty>| next.is_none_or(|next| next.snapshot_at != duty.snapshot_at);
+        let triggers = |duty: Duty| (duty.snapshot_at, duty.compared_at);
+        let is_urgent = |next: &Option<Duty>| next.is_none_or(|next| triggers(next) != triggers(duty));
         let _ = timeout_at(started + interval, duties.wait_for(is_urgent)).await;
+    }
+}
+
+/// Holds the checksum at the end of the restore point against etcd's.
+async fn prove(engine: &Engine, links: Option<Links>) -> Proof {
+    let (revision, checksum) = match links {
+        Some(Links::Whole { revision, checksum }) => (revision, checksum),
+        Some(Links::Broken { revision }) => return Proof::Fails(revision),
+        Some(_) => return Proof::LacksChecksums,
+        None => return Proof::Inconclusive,
+    };
+
+    let deadline = Instant::now() + WATCH_DELAY;
+    loop {
+        let proof = engine.checksums.prove(revision, checksum);
+        if !matches!(proof, Proof::NeedsComparison(_)) || Instant::now() >= deadline {
+            return proof;
+        }
+        tokio::time::sleep(WATCH_POLL_INTERVAL).await;
     }
 }
 
@@ -78,7 +106,7 @@ impl AuditedStore {
         depth: Depth,
         limit: Duration,
     ) -> Result<Audit, String> {
-        let stream = Stream { epoch: membership.epoch, cluster: membership.cluster };
+        let stream = stream_of(membership);
         let audit = async {
             let snapshots = self.snapshots.snapshots().await.map_err(|error| chain(&error))?;
             self.auditor.audit(&snapshots, membership.lineage, stream, depth).await.map_err(|error| chain(&error))

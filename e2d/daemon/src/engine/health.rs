@@ -22,10 +22,11 @@ pub(crate) struct BackupHealth {
 
 impl BackupHealth {
     /// Records an audit, and returns whether the store should be polled now.
-    pub(crate) fn on_audit(&mut self, world: &mut World, Audited { duty, at, result }: Audited) -> bool {
+    pub(crate) fn on_audit(&mut self, world: &mut World, Audited { duty, at, result, proof }: Audited) -> bool {
         match result {
             Ok(found) => {
                 world.observe_audit(&duty, at, found.revision);
+                world.observe_proof(proof, found.has_other_history, at);
                 *self = Self { damage: found.damage, ..Self::default() };
             }
             Err(error) => {

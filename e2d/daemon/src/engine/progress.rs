@@ -6,7 +6,7 @@ use crate::metrics::{DeltaCoverage, Stats};
 use crate::store::remedy::FREE_SPACE;
 use e2d_agent::{ChainBreak, Upload};
 use e2d_core::base::id::Revision;
-use e2d_core::observe::{StoreView, World};
+use e2d_core::observe::{Proof, StoreView, World};
 use e2d_core::plan::deltas::{self, DeltaStream};
 use e2d_core::protocol::audit;
 use std::sync::Arc;
@@ -25,6 +25,8 @@ pub(crate) enum DeltaProgress {
     Uploaded(Upload),
     /// The chain broke, and a new one starts at this revision.
     Restarted(Revision, ChainBreak),
+    /// The branch's backups are not etcd's history at this revision.
+    Contradicted(Revision),
     /// Uploads after this revision are failing with this error.
     Stalled(Revision, String),
     /// Like `Stalled`, but retries are unlikely to help.
@@ -70,6 +72,7 @@ pub(crate) fn on_delta(world: &mut World, stats: &mut Arc<Stats>, progress: Delt
         DeltaProgress::Uploaded(upload) => world.upkeep.replay_bytes += upload.replay_bytes,
         // The chain of deltas broke. The new one needs a snapshot at or after this revision.
         DeltaProgress::Restarted(at, _) => world.record_begins = Some(at),
+        DeltaProgress::Contradicted(revision) => world.observe_proof(Proof::Fails(revision), false, world.now),
         DeltaProgress::Stalled(through, why) => {
             start_measuring_lag(world, stats, through);
 

@@ -71,7 +71,7 @@ impl Engine {
         let metadata = SnapshotMetadata {
             lineage: membership.lineage,
             epoch: membership.epoch,
-            nonce: Nonce(rand::random()),
+            nonce: self.snapshot_nonce(world, &membership).await?,
             cluster_id: membership.cluster,
             member_id: membership.member,
             node_id: node,
@@ -88,7 +88,14 @@ impl Engine {
         let scratch = &self.state_dir;
         let nonce = Nonce(rand::random());
         let check = snapshot::check_written(&**store, keys, &snapshot, scratch, node, nonce, jiff::Timestamp::now());
-        await_check(&**store, &snapshot, Box::pin(check)).await.map_err(|error| error.to_string())
+        let receipt = await_check(&**store, &snapshot, Box::pin(check)).await.map_err(|error| error.to_string())?;
+
+        // Without deltas, nothing else tells the audit etcd's checksum at this revision. It compares etcd if this fails.
+        let recorded = tokio::time::timeout(store.patience(0), snapshot::recorded_checksum(&**store, &snapshot)).await;
+        if let Ok(Ok(Some(checksum))) = recorded {
+            self.checksums.on_snapshot(receipt.revision, checksum);
+        }
+        Ok(receipt)
     }
 
     /// Verifies a stored snapshot that a restore would otherwise skip. Damage is recorded in the store.

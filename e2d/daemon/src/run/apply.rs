@@ -9,6 +9,7 @@ mod backups;
 mod compare;
 mod damage;
 mod etcd;
+mod final_branch;
 mod final_delta;
 mod final_snapshot;
 mod import;
@@ -22,12 +23,13 @@ mod upgrade;
 
 use super::context::Context;
 use super::convert::exit;
-use super::event::{Event, Outcome};
+use super::event::{Event, Outcome, StepOutcome};
 use crate::code::Code;
 use crate::disk::files;
 use crate::engine::Etcd;
 use e2d_core::base::id::MemberId;
 use e2d_core::decision::action::Action;
+use e2d_core::decision::step::Step;
 use e2d_core::observe::{ExitCause, World};
 use e2d_core::plan::Track;
 use e2d_etcd::child::{self, Cause, Child, FindError, Found};
@@ -174,6 +176,25 @@ impl Executor {
             let outcome = executor.apply(&action, &world).await;
             let _ = executor.events.send(Event::Done { track, action: Box::new(action), outcome }).await;
         });
+    }
+
+    /// Runs one step to completion.
+    pub(super) async fn apply_step(self: &Arc<Self>, step: &Step, world: &World) -> Result<StepOutcome, String> {
+        let engine = self.context.engine()?;
+        match step {
+            Step::Action(action) => match Box::pin(self.apply(action, world)).await {
+                Outcome::Conflict(error) | Outcome::Failed(error) => Err(error),
+                _ => Ok(StepOutcome::Done),
+            },
+            Step::CompareBackups => Box::pin(engine.compare_backups(&**self, world)).await.map(StepOutcome::Compared),
+            Step::BeginBranch(new) => {
+                if new.branch.is_fork() {
+                    engine.forget_checksums().await;
+                }
+                engine.begin_branch(new).await.map(StepOutcome::BranchBegun)
+            }
+            _ => Err(format!("this version cannot {step}")),
+        }
     }
 
     /// Runs one action to completion. Errors are returned as [`Outcome::Failed`], and the planner decides on a retry.

@@ -8,7 +8,10 @@ use e2d_core::base::id::{ClusterId, MemberId, NodeId, Revision};
 use e2d_core::base::time::Moment;
 use e2d_core::base::version::{Release, Server};
 use e2d_core::decision::action::Action;
-use e2d_core::observe::{DataDir, Defragmented, ExitCause, Gate, Member, Status, StorePollError};
+use e2d_core::decision::step::Step;
+use e2d_core::observe::{
+    BackupComparison, DataDir, Defragmented, ExitCause, Gate, Member, Status, StorePollError, StoredBranches,
+};
 use e2d_core::plan::Track;
 use e2d_core::protocol::cloud::Listing;
 use e2d_core::protocol::divergence::HashReport;
@@ -46,6 +49,22 @@ pub(super) enum Event {
         cluster: ClusterId,
         at: Moment,
         poll: Result<LivenessRecord, StorePollError>,
+    },
+    /// The branch record was read, starting at `at`.
+    Branches {
+        record: Box<StoredBranches>,
+        at: Moment,
+    },
+    /// A step that started at `at` has ended.
+    StepDone {
+        step: Box<Step>,
+        at: Moment,
+        outcome: Box<Result<StepOutcome, String>>,
+    },
+    /// An attempt to connect to a learner's peer URL has ended.
+    PeerPort {
+        url: String,
+        result: Result<(), String>,
     },
     /// A member's name was resolved, starting at `at`. There are no addresses if that failed.
     Name {
@@ -131,6 +150,14 @@ impl From<DeltaProgress> for Event {
     fn from(progress: DeltaProgress) -> Self {
         Self::DeltaProgress(progress)
     }
+}
+
+/// The result of a step that has not failed.
+#[derive(Debug)]
+pub(super) enum StepOutcome {
+    Done,
+    Compared(BackupComparison),
+    BranchBegun(StoredBranches),
 }
 
 /// This node's state, for the lifecycle hooks.

@@ -1,12 +1,14 @@
 //! Polls and updates the epoch's liveness record in the backup store, as [`e2d_core::protocol::liveness`] decides.
 //!
-//! This task is independent of the plan's actions, so that a member answers a challenge however busy it is.
+//! This task is independent of the plan's actions, so that a member answers a challenge however busy it is. On the
+//! node that writes the backups, it also reads the branch record.
 
 use super::context::Context;
 use super::event::Event;
 use crate::code::Code;
 use crate::engine::poller::report_poll;
 use crate::store::classify_error;
+use e2d_backup::branches;
 use e2d_backup::delta::Stream;
 use e2d_backup::store::Store;
 use e2d_core::base::id::Revision;
@@ -32,8 +34,18 @@ pub(super) async fn run(context: Arc<Context>, events: mpsc::Sender<Event>, mut 
             continue;
         };
         let (at, cluster, every) = (context.now(), duty.cluster, duty.every);
-        let store = store.clone();
-        let task = tokio::spawn(async move { poll(&*store, &duty).await });
+        let (store, branch_events) = (store.clone(), events.clone());
+        let task = tokio::spawn(async move {
+            let polled = poll(&*store, &duty).await?;
+
+            // The polls of the store report an unreadable record.
+            if duty.reads_branches
+                && let Ok(record) = branches::read(&*store).await
+            {
+                let _ = branch_events.send(Event::Branches { record: Box::new(record), at }).await;
+            }
+            Ok(polled)
+        });
         if !report_poll(task, &events, |poll| Event::Liveness { cluster, at, poll }).await {
             return;
         }

@@ -5,15 +5,16 @@ mod cloud_program;
 pub(super) mod disk;
 mod etcd;
 mod names;
+mod peer_port;
 mod versions;
 
 use super::apply::Executor;
 use super::context::Context;
 use super::event::{Event, Lifecycle};
 use crate::disk::DATABASE;
+use crate::engine::delta_writer::Recording;
 use crate::engine::poller::{self, RestoreChecks};
 use crate::engine::{self, auth_recorder, delta_writer};
-use e2d_core::plan::deltas::DeltaStream;
 use e2d_core::protocol::audit;
 use e2d_core::protocol::lifecycle::Readiness;
 use e2d_core::protocol::liveness::Duty;
@@ -31,7 +32,7 @@ pub(super) struct Observers {
     /// The activity level and the count of membership changes. Any change triggers a poll of etcd.
     pub(super) etcd: watch::Sender<(Activity, u64)>,
     /// What the delta writer should record.
-    pub(super) recording: watch::Sender<Option<DeltaStream>>,
+    pub(super) recording: watch::Sender<Option<Recording>>,
     /// What to audit in the backup store.
     pub(super) audit: watch::Sender<Option<audit::Duty>>,
     /// The auth state to record in the backup store.
@@ -42,6 +43,8 @@ pub(super) struct Observers {
     pub(super) machines: watch::Sender<BTreeSet<String>>,
     /// The members' names to resolve.
     pub(super) names: watch::Sender<Lookups>,
+    /// The peer URL of the learner.
+    pub(super) peer_port: watch::Sender<Option<String>>,
     /// This node's state, for the lifecycle hooks.
     pub(super) lifecycle: watch::Sender<Lifecycle>,
 }
@@ -100,9 +103,12 @@ pub(super) fn start(
     let names = watch::Sender::default();
     tasks.spawn(names::run(context.clone(), events.clone(), names.subscribe()));
 
+    let peer_port = watch::Sender::new(None);
+    tasks.spawn(peer_port::run(events.clone(), peer_port.subscribe()));
+
     let lifecycle = watch::Sender::new(Lifecycle::Running(Readiness::Searching));
     #[cfg(feature = "ec2")]
     super::ec2::start(context, events, machines.subscribe(), lifecycle.subscribe(), tasks);
 
-    Observers { store, etcd, recording, audit, auth, liveness, machines, names, lifecycle }
+    Observers { store, etcd, recording, audit, auth, liveness, machines, names, peer_port, lifecycle }
 }

@@ -11,8 +11,8 @@ mod outcomes;
 mod polling;
 mod quota;
 mod requests;
-mod rollback;
 mod startup_check;
+mod steps;
 mod store;
 mod termination;
 
@@ -26,6 +26,7 @@ use super::signals::Signals;
 use crate::agent_store;
 use crate::code::Code;
 use crate::disk::files::StateFiles;
+use crate::engine::delta_writer::Recording;
 use crate::engine::health::BackupHealth;
 use crate::engine::poller::{self, Polled};
 use crate::engine::{progress, send_if_changed};
@@ -35,7 +36,8 @@ use e2d_core::base::time::Moment;
 use e2d_core::decision::action::{Action, Kind, Refusal};
 use e2d_core::decision::safety;
 use e2d_core::observe::{Process, World};
-use e2d_core::plan::{self, Plan, TRACKS, Track, Verdict};
+use e2d_core::plan::{self, Plan, Schedule, TRACKS, Track, Verdict};
+use e2d_core::protocol::peer_port;
 use hashes::Hashes;
 use holds::Holds;
 use logging::DecisionLog;
@@ -114,7 +116,7 @@ pub(super) struct Reconciler {
     hashes: Hashes,
     forecast: Forecast,
     backups: BackupHealth,
-    rollback: rollback::RollbackCheck,
+    steps: steps::Steps,
     /// Each peer's latest unanswered startup check.
     startup_checks: BTreeMap<NodeId, e2d_gossip::IncomingRequest>,
 }
@@ -146,6 +148,7 @@ impl Reconciler {
         let mut world = World::new(context.now(), context.policy.clone(), context.me.clone(), identity, state, recall);
         *world.local_details_mut() = details::at_startup(&context);
         world.observe_gossip_address(context.config.network.gossip());
+        world.enable_branches();
 
         // A previous e2d process left etcd running, and the executor has adopted it.
         if let Some(child) = executor.child() {
@@ -170,7 +173,7 @@ impl Reconciler {
             hashes: Hashes::default(),
             forecast: Forecast::default(),
             backups: BackupHealth::default(),
-            rollback: rollback::RollbackCheck::default(),
+            steps: steps::Steps::default(),
             startup_checks: BTreeMap::new(),
             context,
         }
@@ -278,6 +281,9 @@ impl Reconciler {
             }
             Event::Audited(audited) => self.on_audit(audited),
             Event::Liveness { cluster, at, poll } => self.world.observe_liveness(cluster, at, poll),
+            Event::PeerPort { url, result } => self.world.observe_peer_port(url, result),
+            Event::Branches { record, at } => self.world.observe_branches(*record, at),
+            Event::StepDone { step, at, outcome } => self.on_step_done(&step, at, *outcome),
 
             Event::DiskRevision(revision) => self.world.observe_disk_revision(revision),
             Event::Data(data) => self.world.observe_data_dir(data),
@@ -366,9 +372,13 @@ impl Reconciler {
         self.follow_lifecycle();
         details::update_reached_seeds(&mut self.world, &self.context);
         self.world.confirm_restored_hash();
+        if self.world.track_branch() {
+            self.store_polling.invalidate();
+        }
         self.world.track_first_snapshot();
         self.context.binaries.select(e2d_core::protocol::upgrade::select(&self.world));
-        let plan = plan::plan(&self.world);
+        let Schedule { plan, step, waits, .. } = plan::schedule(&self.world);
+        self.follow_schedule(step, &waits);
 
         let hold = self.holds.current(self.world.now);
         let hash = self.own_hash();
@@ -387,7 +397,7 @@ impl Reconciler {
 
         let actions: Vec<(Track, Action)> = plan.actions().map(|(track, action)| (track, action.clone())).collect();
         // Tell the delta writer which stream to write, if any.
-        send_if_changed(&self.observers.recording, plan.recording);
+        send_if_changed(&self.observers.recording, plan.recording.map(|stream| Recording::of(stream, &self.world)));
         // An action that chooses a backup waits for a fresh listing, which may show another member's final delta.
         let awaits_listing = self.awaits_listing(plan.node.as_ref());
         let Plan { look_every: store_poll_interval, report, .. } = plan;
@@ -399,6 +409,7 @@ impl Reconciler {
         self.pace_etcd_polling(&report);
         send_if_changed(&self.observers.machines, safety::suspect_instances(&self.world));
         send_if_changed(&self.observers.names, e2d_core::protocol::names::lookups(&self.world));
+        send_if_changed(&self.observers.peer_port, peer_port::url_to_probe(&self.world).map(str::to_owned));
         self.pace_store_polling(store_poll_interval);
         send_if_changed(&self.observers.liveness, e2d_core::protocol::liveness::duty(&self.world));
 

@@ -76,8 +76,14 @@ pub(crate) fn problems(reply: &StatusReply, now: Timestamp) -> Vec<Health> {
 
     // Settings differ during any rolling change, so callers may tolerate that problem. It must not hide another.
     let settings_differ = Run::BackupSettingsDiffer.to_string();
+
+    // A node's backups wait for many causes, which say more than the wait does.
+    let waits = [Agent::BackupPending.to_string(), Code::CopyCheckPending.to_string()];
+    let is_backup_wait = |problem: &Health| !reply.is_agent() && waits.contains(&problem.reason);
+
     problems.sort_by_key(|problem| {
-        (problem.state != UNAVAILABLE, problem.reason == settings_differ, is_consequence(problem))
+        let is_symptom = is_consequence(problem) || is_backup_wait(problem);
+        (problem.state != UNAVAILABLE, problem.reason == settings_differ, is_symptom)
     });
     problems
 }

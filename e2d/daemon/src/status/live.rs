@@ -3,7 +3,7 @@
 use super::advice::advice;
 use super::convert::{self, condition, remembered};
 use super::names::Names;
-use super::waits::{explain, ignored_peers};
+use super::waits::{backup_waits, explain, ignored_peers};
 use super::{backups, fix, full_disk, health};
 use crate::code::Code as Run;
 use crate::code::remedy::{self, Row};
@@ -18,6 +18,7 @@ use e2d_core::base::id::MemberId;
 use e2d_core::decision::reason::Reason;
 use e2d_core::decision::report::Report;
 use e2d_core::decision::safety;
+use e2d_core::decision::step::Wait;
 use e2d_core::observe::{Gate, World};
 use e2d_core::operator;
 use e2d_core::plan::{Verdict, deltas};
@@ -36,6 +37,7 @@ pub(crate) struct Daemon<'a> {
     pub(crate) degraded: Vec<Condition>,
     pub(crate) certificates: Vec<Certificate>,
     pub(crate) advice: Vec<String>,
+    pub(crate) waits: &'a [Wait],
 }
 
 impl PublishedState {
@@ -57,7 +59,7 @@ impl PublishedState {
 pub(crate) fn collect(daemon: Daemon<'_>, world: &World, report: &Report, metrics: &Stats) -> StatusReply {
     let status = world.status();
     let actions = report.lines.iter().filter(|line| matches!(line.verdict, Verdict::Act(_)));
-    let (waits, waiting) = waits(world, report).into_iter().unzip();
+    let (waits, waiting) = waits(world, report).into_iter().chain(backup_waits(world, daemon.waits)).unzip();
     // An etcd that is not serving may still name a former leader.
     let leader = if world.serves() { status.and_then(|status| status.leader) } else { None };
 

@@ -1,12 +1,15 @@
 //! Gives a wait its reason code and message, also where the core's released `Reason` is too coarse. Pure.
 
 use super::code::Code as StatusCode;
+use super::convert::condition;
 use crate::code::Code;
+use crate::proto::Condition;
 use e2d_core::base::id::NodeId;
 use e2d_core::decision::reason::Reason;
+use e2d_core::decision::step::Wait;
 use e2d_core::observe::World;
 use e2d_core::plan::import;
-use e2d_core::protocol::{copies, liveness, names};
+use e2d_core::protocol::{branches, copies, names, peer_port};
 use e2d_core::state::node_details::BootstrapVeto;
 
 /// A node's objection to an empty cluster (S2).
@@ -69,6 +72,14 @@ pub(crate) fn explain(world: &World, reason: &Reason) -> (String, String) {
         return (code.to_string(), message);
     }
 
+    if matches!(reason, Reason::CatchingUp { .. } | Reason::ProgressUnknown(_) | Reason::LearnerNotStarted { .. })
+        && let Some((learner, error)) = peer_port::blocked_learner(world)
+    {
+        let message =
+            format!("{reason}, and this node cannot connect to its peer port at {}: {error}", learner.peer_url);
+        return (StatusCode::PeerPortBlocked.to_string(), message);
+    }
+
     if *reason == Reason::LineageVanished
         && let Some(newer) = world.newer_epoch_in_backups()
     {
@@ -112,18 +123,33 @@ fn copy_behind(world: &World, reason: &Reason) -> Option<(StatusCode, String)> {
             );
             Some((StatusCode::CopyFenced, message))
         }
-        Reason::Settling if world.serves() && copies::is_check_pending(world) => {
-            let message = match copies::check_error(world) {
-                Some(error) => format!("backups wait until this member can register in the backup store: {error}"),
-                None => format!(
-                    "backups wait for about {} s, in case the members' previous processes still run elsewhere",
-                    liveness::TIMEOUT.as_secs()
-                ),
-            };
-            Some((StatusCode::CopyCheckPending, message))
-        }
         _ => None,
     }
+}
+
+pub(crate) fn code_of(wait: &Wait) -> String {
+    match wait {
+        Wait::CopyCheck => StatusCode::CopyCheckPending.to_string(),
+        Wait::OtherHistoryLive { .. } => StatusCode::OtherHistoryLive.to_string(),
+        _ => e2d_agent::Code::BackupPending.to_string(),
+    }
+}
+
+/// Lists what keeps the backups from being written or proved, each as a line of text and as a condition.
+pub(super) fn backup_waits(world: &World, scheduled: &[Wait]) -> Vec<(String, Condition)> {
+    let describe = |wait: &Wait| match (wait, copies::check_error(world)) {
+        (Wait::CopyCheck, Some(error)) => {
+            format!("backups wait until this member can register in the backup store: {error}")
+        }
+        _ => wait.to_string(),
+    };
+    let mut waits: Vec<(String, String)> = scheduled.iter().map(|wait| (code_of(wait), describe(wait))).collect();
+
+    if waits.is_empty() && branches::is_unproved(world) {
+        let message = "the backups are not proved to have etcd's data yet".to_owned();
+        waits.push((e2d_agent::Code::BackupPending.to_string(), message));
+    }
+    waits.into_iter().map(|(code, message)| (format!("backups: {message}"), condition(code, message))).collect()
 }
 
 /// Lists the peers that cannot start, join or replace a member, with the reason code of each.

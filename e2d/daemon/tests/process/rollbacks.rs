@@ -1,22 +1,27 @@
-//! S15, S25: a disk that is rolled back to after the last snapshot reuses revisions that the deltas have for other writes.
+//! S25, S32: a disk that is rolled back to after the last snapshot reuses revisions that the deltas have for other writes.
 
 use crate::fixture::{Cluster, base_log_gate};
 use anyhow::{Context as _, Result, ensure};
 use e2d_backup::snapshot::SnapshotName;
 use e2d_core::base::id::Epoch;
-use e2d_testkit::{EtcdVersion, LogGate, copy};
+use e2d_testkit::{EtcdVersion, LogGate, Parts, copy};
 use serde_json::Value;
 
+/// The branch of the second start, whose writes the rollback discards.
+const DISCARDED_BRANCH: &str = "2";
+
 fn log_gate() -> LogGate {
-    let why = "the disk was rolled back";
     base_log_gate()
-        .allow("BackupsAhead", why)
-        .allow("DeltaChainBroken", why)
+        .allow("ContinuityLost", "the disk was rolled back")
         .allow("quarantined etcd data", "a restore quarantines the old data")
 }
 
 fn put(cluster: &Cluster, value: &str) -> Result<()> {
     cluster.etcdctl(0, &["put", "k", value]).map(drop)
+}
+
+fn backed_up_value(cluster: &Cluster, flags: &[&str]) -> Result<String> {
+    Ok(cluster.run_ok(0, &[&["keys", "get", "k"], flags].concat())?.trim().to_owned())
 }
 
 /// Returns a node that serves at revision 2, while its deltas reach revision 5.
@@ -48,37 +53,93 @@ fn rolled_back(name: &str) -> Result<Cluster> {
     }
 
     cluster.start_all()?;
-    cluster.wait_status(0, "the snapshot taken at startup", |status| status["store"]["newest_revision"] == 2)?;
-    cluster.wait_health(0, "degraded: BackupsAhead")?;
     Ok(cluster)
 }
 
+fn wait_backed_up(cluster: &Cluster, revision: i64) -> Result<()> {
+    let is_backed_up =
+        |status: &Value| status["health"]["state"] == "healthy" && status["store"]["reaches_revision"] == revision;
+    cluster.wait_status(0, "proved backups", is_backed_up).map(drop)
+}
+
 #[test]
-fn rolled_back_disk_starts_a_new_delta_chain() -> Result<()> {
+fn an_idle_node_begins_a_new_history_and_keeps_the_other() -> Result<()> {
     let cluster = rolled_back("rolled-back")?;
-    assert_eq!(cluster.status(0)?["store"]["lag_revisions"], Value::Null);
+    wait_backed_up(&cluster, 2)?;
 
-    for _ in 0..4 {
-        put(&cluster, "later")?;
-    }
-    cluster.wait_status(0, "a new snapshot", |status| status["store"]["newest_revision"] == 6)?;
+    assert_eq!(backed_up_value(&cluster, &[])?, "both");
+    assert_eq!(backed_up_value(&cluster, &["--branch", DISCARDED_BRANCH])?, "earlier");
 
-    put(&cluster, "last")?;
-    cluster.wait_status(0, "deltas to resume", |status| status["store"]["reaches_revision"] == 7)?;
-    cluster.wait_health(0, "healthy")?;
+    let listing = cluster.run_ok(0, &["snapshot", "list"])?;
+    assert!(listing.contains(&format!("--branch {DISCARDED_BRANCH}")), "{listing}");
     cluster.finish(&log_gate())
 }
 
 #[test]
-fn restoring_a_new_snapshot_keeps_the_writes_since_the_rollback() -> Result<()> {
-    let cluster = rolled_back("rollback-kept")?;
-    put(&cluster, "later")?;
+fn a_job_that_is_repeated_with_other_values_is_what_a_restore_gets() -> Result<()> {
+    let mut cluster = rolled_back("rollback-repeated")?;
+    for _ in 0..3 {
+        put(&cluster, "later")?;
+    }
+    wait_backed_up(&cluster, 5)?;
 
-    let saved: Value = serde_json::from_str(&cluster.run_ok(0, &["snapshot", "save", "-o", "json"])?)?;
-    let id = saved["id"].as_str().context("the snapshot has no ID")?;
-    cluster.run_ok(0, &["restore", id, "--cluster", "--yes"])?;
+    ensure!(cluster.stop(0)?.success());
+    fs_err::remove_dir_all(cluster.data_dir(0))?;
+    cluster.start_all()?;
 
-    cluster.wait_health(0, "healthy")?;
     assert_eq!(cluster.value(0, "k")?, "later");
     cluster.finish(&log_gate())
+}
+
+#[test]
+fn keys_return_from_the_other_history_although_their_revisions_are_equal() -> Result<()> {
+    let cluster = rolled_back("rollback-keys")?;
+    for _ in 0..3 {
+        put(&cluster, "later")?;
+    }
+    wait_backed_up(&cluster, 5)?;
+
+    let restore = ["keys", "restore", "k", "--revision=5", "--overwrite", "--branch", DISCARDED_BRANCH, "-o", "json"];
+    let preview: Value = serde_json::from_str(&cluster.run_ok(0, &restore)?)?;
+    let next = preview["next"].as_str().context("the preview has nothing to write")?;
+    let applied = cluster.sh(0, next)?;
+    assert_eq!(cluster.value(0, "k")?, "earlier");
+
+    let undo = applied.lines().find_map(|line| line.strip_prefix("Undo: ")).context("no undo command")?;
+    cluster.sh(0, &format!("{undo} --yes"))?;
+    assert_eq!(cluster.value(0, "k")?, "later");
+    cluster.finish(&log_gate())
+}
+
+#[test]
+fn a_paused_cluster_is_restored_to_the_other_history() -> Result<()> {
+    let cluster = rolled_back("rollback-undone")?;
+    put(&cluster, "later")?;
+    wait_backed_up(&cluster, 3)?;
+
+    cluster.run_ok(0, &["pause", "--yes"])?;
+    cluster.run_ok(0, &["restore", "--at", "now", "--branch", DISCARDED_BRANCH, "--cluster", "--yes"])?;
+
+    cluster.wait_health(0, "healthy")?;
+    assert_eq!(cluster.value(0, "k")?, "earlier");
+    cluster.finish(&log_gate())
+}
+
+mod slow {
+    use super::*;
+
+    #[test]
+    fn an_older_release_refuses_a_store_with_two_histories() -> Result<()> {
+        let cluster = rolled_back("rollback-refused")?;
+        wait_backed_up(&cluster, 2)?;
+
+        let mut older = std::process::Command::new(Parts::locate()?.released_e2d()?);
+        older.args(["restore", "--yes", "--into", cluster.path("restored").as_str()]);
+        let output = older.args(["--snapshot-url", &format!("file://{}/", cluster.path("store"))]).output()?;
+
+        let message = String::from_utf8_lossy(&output.stderr);
+        assert!(!output.status.success(), "{message}");
+        assert!(message.contains("format 2"), "{message}");
+        cluster.finish(&log_gate())
+    }
 }

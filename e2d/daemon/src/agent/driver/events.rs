@@ -13,10 +13,10 @@ use crate::status::stall;
 use e2d_agent::continuity::{Compared, Comparison, Discontinuity, Finding, Method};
 use e2d_agent::lease::Response;
 use e2d_agent::lineage::Recorded;
-use e2d_agent::{DeltaEvent, EtcdPoll, Problem};
+use e2d_agent::{ChainBreak, DeltaEvent, EtcdPoll, Problem};
 use e2d_core::base::time::Moment;
 use e2d_core::decision::action::{Action, Kind};
-use e2d_core::observe::{Member, StorePollError};
+use e2d_core::observe::{Member, Proof, StorePollError};
 use e2d_core::state::node_state::DatabaseSize;
 use e2d_etcd::client::{AlarmKind, Consistency};
 use e2d_terminal::exit::Failure;
@@ -68,6 +68,10 @@ impl Driver {
                 match &audited.result {
                     Ok(found) => self.agent.on_audit(&audited.duty, found.overlap),
                     Err(_) => self.agent.on_audit_failed(),
+                }
+                if let Proof::Fails(revision) = audited.proof {
+                    let why = format!("the backups have another checksum than etcd at revision {revision}");
+                    self.agent.on_deltas(DeltaEvent::Restarted(revision, ChainBreak::Diverged(why)));
                 }
                 let needs_poll = self.backups.on_audit(&mut self.agent.world, audited);
                 if needs_poll {

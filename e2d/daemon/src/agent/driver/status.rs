@@ -52,6 +52,7 @@ impl Driver {
 
         let daemon = live::Daemon {
             config: None,
+            waits: &[],
             etcd_version: self.etcd_version.clone(),
             store_url: Some(engine.store.describe()),
             replica: engine.replica.as_ref().map(|replica| replica.status()),

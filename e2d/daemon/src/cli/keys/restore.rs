@@ -65,6 +65,9 @@ pub(super) struct RestoreArgs {
     /// Epoch of --matching-revision in an agent's backups [default: that of the restored point]
     #[arg(long, value_name = "EPOCH", requires = "matching_revision")]
     matching_epoch: Option<u64>,
+    /// Branch of --matching-revision [default: the live one]
+    #[arg(long, value_name = "NUMBER", requires = "matching_revision", conflicts_with = "matching_epoch")]
+    matching_branch: Option<u32>,
     /// Allow keys under Kubernetes' /registry/, for which `control-plane undo` is safer
     #[arg(long)]
     force: bool,
@@ -73,9 +76,10 @@ pub(super) struct RestoreArgs {
     yes: bool,
 }
 
-/// A revision, with its epoch if the backups are an agent's.
+/// A revision, with its epoch if the backups are an agent's, or its branch if that is not the live one.
 #[derive(Clone, Copy)]
 struct Position {
+    branch: Option<u32>,
     epoch: Option<Epoch>,
     revision: i64,
 }
@@ -83,11 +87,12 @@ struct Position {
 impl Position {
     fn flags(self, prefix: &str) -> String {
         let epoch = self.epoch.map(|epoch| format!(" --{prefix}epoch {epoch}")).unwrap_or_default();
-        format!("--{prefix}revision {}{epoch}", self.revision)
+        let branch = self.branch.map(|branch| format!(" --{prefix}branch {branch}")).unwrap_or_default();
+        format!("--{prefix}revision {}{epoch}{branch}", self.revision)
     }
 
     async fn history(self, site: &SiteConfig) -> Result<History, Failure> {
-        let flag = EpochFlag { epoch: self.epoch.map(EpochRef::Number) };
+        let flag = EpochFlag { epoch: self.epoch.map(EpochRef::Number), branch: self.branch };
         Ok(super::open(site, flag, Wanted::Latest).await?.0)
     }
 }
@@ -115,8 +120,13 @@ impl RestoreArgs {
         let revision = self.revision.resolve(history, self.revision.or(self.at)?).await?;
         let mut past = history.state(revision, &range).await?;
         let mut plan = self.plan(site, history, &mut live, &mut past, &range).await?;
-        let restored = Position { epoch: history.agent_epoch, revision: revision.0 };
-        let current = Position { epoch: history.agent_epoch.and(Some(live_epoch)), revision: plan.revision };
+        let restored = Position {
+            branch: history.branch().map(|branch| branch.0),
+            epoch: history.agent_epoch,
+            revision: revision.0,
+        };
+        let current =
+            Position { branch: None, epoch: history.agent_epoch.and(Some(live_epoch)), revision: plan.revision };
 
         // `plan.revision` is the cluster's revision before any write. An undo is a restore to that revision, limited to
         // the keys that are still as this restore left them.
@@ -195,7 +205,8 @@ impl RestoreArgs {
             None => None,
         };
 
-        let has_unique_revisions = history.agent_epoch.is_none();
+        let reads_other_history = history.branch().is_some() || self.matching_branch.is_some();
+        let has_unique_revisions = history.agent_epoch.is_none() && !reads_other_history;
         let mut scan = live.scan(range, self.preview_revision).await?;
         // The steps may not fit into memory, so they go to a temporary file.
         let mut steps = Sorter::new(&history.scratch);
@@ -245,7 +256,7 @@ impl RestoreArgs {
 
     fn matching(&self, history: &History) -> Option<Position> {
         let epoch = self.matching_epoch.map(Epoch).or(history.agent_epoch);
-        self.matching_revision.map(|revision| Position { epoch, revision })
+        self.matching_revision.map(|revision| Position { branch: self.matching_branch, epoch, revision })
     }
 
     fn check_not_kubernetes(&self, key: &[u8]) -> Result<(), Failure> {

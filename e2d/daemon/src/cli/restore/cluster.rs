@@ -5,20 +5,32 @@
 
 use super::preview::Preview;
 use super::{RestoreArgs, auth};
-use crate::cli::code::CoreCode;
+use crate::cli::code::{Code, CoreCode};
 use crate::cli::exit::Failure;
 use crate::cli::output::{note, print};
-use crate::cli::snapshot::Catalog;
+use crate::cli::snapshot::{Catalog, store_failure};
 use crate::cli::{cluster_request, rpc};
 use crate::config::SiteConfig;
 use crate::proto::end_request::Will;
 use crate::proto::{EndRequest, StatusReply};
+use e2d_backup::store::StoreError;
+use e2d_core::decision::step::NewBranch;
+use e2d_core::protocol::branches;
+use e2d_core::state::branches::BranchId;
 use e2d_core::state::lineage::StoredMember;
 
 #[derive(Debug, thiserror::Error)]
 #[error("{store} has no lineage object, so there is no cluster to roll back")]
 struct NoLineageError {
     store: String,
+}
+
+#[derive(Debug, thiserror::Error)]
+enum RevivalError {
+    #[error("branch {0} is not the live history, and the running cluster would take its own history back")]
+    Serving(BranchId),
+    #[error("cannot make that history the live one")]
+    Store(#[source] StoreError),
 }
 
 /// Runs `e2d restore --cluster`: asks the local daemon to roll the whole cluster back to a backup.
@@ -36,6 +48,21 @@ pub(super) async fn restore(args: &RestoreArgs, site: &SiteConfig, catalog: &Cat
     let turns_auth_off = auth::check(catalog, site, &source.listed.archive, args.allow_auth_rollback).await?;
     let socket = args.store.site.socket_path(site);
     let daemon_status = rpc::status(&socket).await?;
+
+    // The nodes restore only from the live history.
+    if let Some(revival) = revival(catalog, &daemon_status)? {
+        if !args.yes {
+            print(&Preview::new(args, catalog, &source, Some(&daemon_status)).render(args.output)?)?;
+            note("nothing was changed; add --yes to make that history the live one, and restore it");
+            return Ok(());
+        }
+
+        let begun = e2d_backup::branches::begin(&*catalog.store, &revival).await;
+        begun.map_err(|error| store_failure(error, RevivalError::Store, "retry"))?;
+
+        let displaced = revival.record.live(revival.branch.epoch, revival.branch.cluster).map_or(0, |live| live.id.0);
+        note(&format!("that history is now the live one; `--branch {displaced}` selects the previous one"));
+    }
 
     let request = EndRequest {
         will: Will::Restore.into(),
@@ -65,6 +92,24 @@ pub(super) async fn restore(args: &RestoreArgs, site: &SiteConfig, catalog: &Cat
         return Ok(());
     }
     cluster_request::follow(&socket, Will::Restore, reply.seq, args.output, args.timeout).await
+}
+
+/// Returns the branch that makes the selected history live, unless it is already.
+fn revival(catalog: &Catalog, status: &StatusReply) -> Result<Option<NewBranch>, Failure> {
+    let record = &catalog.histories.record;
+    let Some(selected) = catalog.store.selected_branch().and_then(|id| record.branches.find(id)) else {
+        return Ok(None);
+    };
+    if record.branches.live(selected.epoch, selected.cluster) == Some(selected) {
+        return Ok(None);
+    }
+
+    let is_served = status.serves || status.peers.iter().any(|peer| peer.alive && peer.serves == Some(true));
+    if is_served {
+        let hint = "run `e2d pause --yes`, and then repeat this command; `--into DIR` needs no pause";
+        return Err(Failure::failed_with_hint(RevivalError::Serving(selected.id), hint).reason(Code::BranchUnavailable));
+    }
+    Ok(branches::revival(record, selected.id))
 }
 
 /// Describes a member's state, as seen by the local node.

@@ -81,14 +81,19 @@ pub(in crate::cli) struct Selector {
 
 impl Selector {
     /// Opens the backup store. Of an agent's store, the catalog has only the epoch of this point.
-    pub(in crate::cli) async fn open(&self, site: &SiteConfig, epoch: EpochFlag) -> Result<Catalog, Failure> {
+    pub(in crate::cli) async fn open(&self, site: &SiteConfig, mut epoch: EpochFlag) -> Result<Catalog, Failure> {
         let mut catalog = Catalog::open(site).await?;
         let wanted = match (self.revision, self.at, &self.archive) {
             (Some(revision), ..) => Wanted::Revision(revision),
             (_, Some(at), _) if at != time::LATEST => Wanted::Time(at),
-            (_, _, Some(id @ SnapshotRef::Prefix(_))) => {
-                Wanted::SnapshotOf(catalog.find(id, Trust::Verified)?.snapshot().manifest.epoch)
-            }
+            (_, _, Some(id @ SnapshotRef::Prefix(prefix))) => match catalog.find(id, Trust::Verified) {
+                Ok(found) => Wanted::SnapshotOf(found.snapshot().manifest.epoch),
+                Err(failure) => {
+                    let branch = catalog.histories.branch_of_prefix(prefix).ok_or(failure)?;
+                    epoch.branch.get_or_insert(branch.0);
+                    Wanted::Latest
+                }
+            },
             _ => Wanted::Latest,
         };
 

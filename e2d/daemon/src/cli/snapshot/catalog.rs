@@ -1,5 +1,6 @@
 //! Reads the backup store's catalog and resolves snapshot references, without the daemon.
 
+use super::histories::Histories;
 use super::progress::ProgressStore;
 use super::{EpochFlag, SnapshotRef};
 use crate::agent_store::scope::{self, Scope, Wanted};
@@ -9,7 +10,8 @@ use crate::cli::output::note;
 use crate::cli::site::lacks_default_store;
 use crate::config::{SiteConfig, etcd_path};
 use crate::store;
-use e2d_backup::catalogue::{self, Contents, DamagedSnapshot, ListedSnapshot};
+use e2d_backup::branches;
+use e2d_backup::catalogue::{Contents, DamagedSnapshot, ListedSnapshot, Reader};
 use e2d_backup::choice::{Choice, SelectionCriteria, Trust, choose};
 use e2d_backup::keys::Keys;
 use e2d_backup::lineage as object;
@@ -17,6 +19,7 @@ use e2d_backup::restorable::{Gap, find_gap};
 use e2d_backup::snapshot::StoredSnapshot;
 use e2d_backup::store::{Disposition, Store, StoreError};
 use e2d_core::base::id::{Epoch, LineageId};
+use e2d_core::state::branches::BranchId;
 use e2d_core::state::lineage::{DecodeError, Lineage};
 use e2d_etcd::programs::{Alternatives, FindError, Programs};
 use std::collections::BTreeSet;
@@ -36,6 +39,7 @@ pub(in crate::cli) struct Catalog {
     pub(in crate::cli) contents: Contents,
     /// The epoch that an agent's store has been narrowed to.
     pub(in crate::cli) scope: Option<Scope>,
+    pub(in crate::cli) histories: Histories,
     lineage: Result<Option<Lineage>, DecodeError>,
 }
 
@@ -75,6 +79,8 @@ enum CatalogError {
     Several { store: String, count: usize },
     #[error("snapshot {id} is damaged: {reason}")]
     Damaged { id: String, reason: String },
+    #[error("{store} has no branch {branch}")]
+    NoBranch { store: String, branch: BranchId },
 }
 
 /// Maps a store error's disposition to an exit code.
@@ -142,27 +148,66 @@ impl Catalog {
     /// Opens the backup store and reads its catalog. Writes nothing.
     pub(in crate::cli) async fn open(site: &SiteConfig) -> Result<Self, Failure> {
         let (store, keys) = open(site)?;
-        let contents = catalogue::read(&store, &keys).await.map_err(|error| cannot_open(site, error))?;
-        Self::with_contents(store, keys, contents).await
+        let mut reader = Reader::of_all(store, keys.clone());
+        let contents = reader.read().await.map_err(|error| cannot_open(site, error))?;
+        Self::with_contents(&reader, keys, contents).await
     }
 
     /// Like [`Self::open`], for a caller that lists the deltas itself.
     pub(in crate::cli) async fn open_without_deltas(site: &SiteConfig) -> Result<Self, Failure> {
         let (store, keys) = open(site)?;
-        let contents = catalogue::read_snapshots(&store, &keys).await.map_err(|error| cannot_open(site, error))?;
-        Self::with_contents(store, keys, contents).await
+        let mut reader = Reader::of_all(store, keys.clone());
+        let contents = reader.snapshots().await.map_err(|error| cannot_open(site, error))?;
+        Self::with_contents(&reader, keys, contents).await
     }
 
-    async fn with_contents(store: Arc<dyn Store>, keys: Keys, contents: Contents) -> Result<Self, Failure> {
+    async fn with_contents(reader: &Reader, keys: Keys, contents: Contents) -> Result<Self, Failure> {
+        let store = reader.store().clone();
+        let histories = Histories::of(reader, &contents);
         let lineage = match object::read_original_or_copy(&*store).await.map_err(unreadable)? {
             Some(found) => Lineage::decode(&found.bytes).map(|(lineage, _)| Some(lineage)),
             None => Ok(None),
         };
-        Ok(Self { store: Arc::new(ProgressStore::new(store)), keys, contents, scope: None, lineage })
+        Ok(Self { store: Arc::new(ProgressStore::new(store)), keys, contents, scope: None, histories, lineage })
     }
 
-    /// Hides all epochs of an agent's store but the selected one.
+    /// Makes the catalog look like that of a store in which a branch is live, and its epoch the last.
+    async fn select_branch(&mut self, id: BranchId) -> Result<(), Failure> {
+        let Some(branch) = self.histories.record.branches.find(id).copied() else {
+            let error = CatalogError::NoBranch { store: self.store.describe(), branch: id };
+            let hint = "`e2d snapshot list` shows the histories that are not live, with their branches";
+            return Err(Failure::failed_with_hint(error, hint).reason(Code::BranchUnavailable));
+        };
+
+        self.store = branches::select(self.store.clone(), id);
+        let mut reader = Reader::of_all(self.store.clone(), self.keys.clone());
+        self.contents = reader.read().await.map_err(unreadable)?;
+        self.contents.archives.retain(|listed| !listed.archive.manifest.sealed);
+
+        if let Ok(Some(lineage)) = &mut self.lineage {
+            lineage.pinned = None;
+            if lineage.epoch != branch.epoch {
+                lineage.claim.source =
+                    lineage.history.iter().find(|past| past.epoch == branch.epoch).and_then(|past| past.source);
+                lineage.claim.adopted = Some(branch.cluster);
+                lineage.epoch = branch.epoch;
+                scope::keep_epoch(&mut self.contents, branch.epoch);
+                scope::follow_deltas(&*self.store, &self.keys, &mut self.contents).await.map_err(unreadable)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Hides all histories but the selected one: a branch of a store of `e2d run`, or an epoch of an agent's.
     pub(in crate::cli) async fn narrow(&mut self, flag: EpochFlag, wanted: Wanted) -> Result<(), Failure> {
+        let implied = self.histories.branch_for(wanted, &self.contents).filter(|_| flag.branch.is_none());
+        if let Some(branch) = implied {
+            note(&format!("reading branch {branch}, which was live at that time; a rollback has since discarded it"));
+        }
+        if let Some(branch) = flag.branch.map(BranchId).or(implied) {
+            Box::pin(self.select_branch(branch)).await?;
+        }
+
         // With a damaged lineage object, only a snapshot ID can select a backup.
         let Ok(lineage) = &mut self.lineage else { return Ok(()) };
 
@@ -345,6 +390,7 @@ mod tests {
             keys: Keys::default(),
             contents,
             scope: None,
+            histories: Histories::default(),
             lineage: Ok(None),
         };
         let list = |format| list::list(&catalog, format).ok().unwrap();
@@ -371,6 +417,7 @@ mod tests {
             keys: Keys::default(),
             contents,
             scope: None,
+            histories: Histories::default(),
             lineage: Ok(None),
         };
         let Err(Failure::Other { complaints, .. }) = catalog.find(&SnapshotRef::Prefix(String::new()), Trust::Verified)

@@ -1,4 +1,4 @@
-//! `--epoch`: selects one of the separate histories in an agent's backup store.
+//! `--epoch` and `--branch`: select one of the separate histories in a backup store.
 
 use super::store_failure;
 use crate::agent_store::scope::{EpochRef, Scope, ScopeError};
@@ -12,6 +12,9 @@ pub(in crate::cli) struct EpochFlag {
     /// Epoch of an agent's backups, or `latest` [default: that of the time or revision, or else the latest]
     #[arg(long, value_name = "EPOCH", global = true)]
     pub(in crate::cli) epoch: Option<EpochRef>,
+    /// Read the history that ends in this branch, as after a rollback [default: that of the time, or else the live one]
+    #[arg(long, value_name = "NUMBER", global = true, conflicts_with = "epoch")]
+    pub(in crate::cli) branch: Option<u32>,
 }
 
 impl EpochFlag {

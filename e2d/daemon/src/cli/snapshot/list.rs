@@ -5,7 +5,9 @@ use crate::cli::exit::Failure;
 use crate::cli::output::{Format, Table, json, note};
 use e2d_backup::snapshot::{Check, Manifest, Outcome, PREFIX};
 use e2d_core::base::id::SnapshotId;
+use e2d_core::state::branches::{BranchId, Origin};
 use indicatif::BinaryBytes;
+use jiff::Timestamp;
 use serde::Serialize;
 
 // Values of the JSON field `state`, which cannot change because they have been released. The table shows clearer
@@ -13,6 +15,8 @@ use serde::Serialize;
 const SKIPPED: &str = "not looked at";
 const GO_E2D: &str = "of the program before";
 const FOREIGN: &str = "not an archive";
+const VERIFIED: &str = "verified";
+const OTHER_HISTORY: &str = "other history";
 
 /// One entry of the backup store.
 #[derive(Serialize)]
@@ -28,20 +32,36 @@ struct Row {
     manifest: Option<Manifest>,
     #[serde(skip_serializing_if = "Option::is_none")]
     check: Option<Check>,
+    /// Whether a verified snapshot has the checksum by which its deltas and etcd are held against it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    has_checksum: Option<bool>,
+    /// The value of `--branch` that reads a snapshot of another history.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    branch: Option<BranchId>,
     #[serde(skip)]
     size_bytes: Option<u64>,
 }
 
 impl Row {
     fn bare(name: String, state: &'static str, reason: Option<String>) -> Self {
-        Self { id: None, name, state, reason, manifest: None, check: None, size_bytes: None }
+        Self {
+            id: None,
+            name,
+            state,
+            reason,
+            manifest: None,
+            check: None,
+            has_checksum: None,
+            branch: None,
+            size_bytes: None,
+        }
     }
 
     fn of(item: Item<'_>) -> Self {
         let snapshot = item.snapshot();
         let (state, reason, check) = match item {
             Item::Good(listed) => {
-                let state = if listed.verified.is_some() { "verified" } else { "not verified" };
+                let state = if listed.verified.is_some() { VERIFIED } else { "not verified" };
                 let fault =
                     || listed.drill.as_ref()?.failure_reason().map(|fault| format!("restore drill failed: {fault}"));
                 (state, listed.unread.clone().or_else(fault), listed.verified.clone())
@@ -50,7 +70,7 @@ impl Row {
         };
         let manifest = Some(snapshot.manifest.clone());
         let name = snapshot.name().to_string();
-        Self { id: Some(snapshot.id), name, state, reason, manifest, check, size_bytes: None }
+        Self { id: Some(snapshot.id), manifest, check, ..Self::bare(name, state, reason) }
     }
 
     /// Returns the verified revision, or else the manifest's.
@@ -74,6 +94,7 @@ impl Row {
             SKIPPED => "skipped",
             GO_E2D => "Go e2d backup",
             FOREIGN => "unknown object",
+            VERIFIED if self.has_checksum == Some(false) => "verified, unproved",
             other => other,
         };
         let state = match &self.reason {
@@ -99,6 +120,17 @@ impl Row {
 pub(super) fn list(catalog: &Catalog, format: Format) -> Result<String, Failure> {
     let contents = &catalog.contents;
     let mut rows: Vec<Row> = catalog.items().into_iter().map(Row::of).collect();
+
+    let histories = &catalog.histories;
+    for row in rows.iter_mut().filter(|row| row.state == VERIFIED) {
+        row.has_checksum = row.id.map(|id| histories.with_checksum.contains(&id));
+    }
+    for listed in histories.snapshots.iter().rev() {
+        let branch = histories.branch_of(listed);
+        let reason = branch.map(|branch| format!("--branch {branch}"));
+        rows.push(Row { state: OTHER_HISTORY, reason, branch, ..Row::of(Item::Good(listed)) });
+    }
+    note_other_histories(catalog);
 
     let named = |name: &dyn std::fmt::Display, reason: &str| format!("{name}: {reason}");
     // Damaged snapshots with a readable manifest already have a row.
@@ -136,6 +168,22 @@ pub(super) fn list(catalog: &Catalog, format: Format) -> Result<String, Failure>
             }
             Ok(table.wrapped())
         }
+    }
+}
+
+/// Names the histories that are not live. One may consist of deltas alone, and so have no row.
+fn note_other_histories(catalog: &Catalog) {
+    for (fork, displaced) in catalog.histories.displaced() {
+        let cause = if fork.origin == Origin::Diverged {
+            "etcd did not continue it"
+        } else {
+            "an earlier one was taken up again"
+        };
+        let ended_at = Timestamp::from_second(fork.began_at).unwrap_or_default();
+        note(&format!(
+            "another history of epoch {} was live until {ended_at:.0}, when {cause}; `--branch {}` reads it",
+            fork.epoch, displaced.id
+        ));
     }
 }
 

@@ -5,6 +5,7 @@ use crate::cli::progress::with_ticks;
 use crate::status::text::duration;
 use e2d_backup::store::Version;
 use e2d_backup::store::{BoxFuture, Condition, Download, Key, Object, Page, Prefix, Span, Store, StoreError};
+use e2d_core::state::branches::BranchId;
 use indicatif::{BinaryBytes, ProgressBar, ProgressStyle};
 use std::pin::Pin;
 use std::sync::Arc;
@@ -32,6 +33,10 @@ impl ProgressStore {
 }
 
 impl Store for ProgressStore {
+    fn selected_branch(&self) -> Option<BranchId> {
+        self.0.selected_branch()
+    }
+
     fn describe(&self) -> String {
         self.0.describe()
     }

@@ -54,7 +54,8 @@ pub(super) async fn verify(
         Failure::with_hint(exit, VerifyError::Check(short_id(snapshot), error), hint)
             .reason(CoreCode::SnapshotVerifyFailed)
     };
-    let outcome = snapshot::read_back(&*catalog.store, &catalog.keys, snapshot, &scratch).await.map_err(failed)?;
+    let examined = snapshot::examine(&*catalog.store, &catalog.keys, snapshot, &scratch).await.map_err(failed)?;
+    let outcome = examined.outcome.clone();
 
     // A record names the node that made it, so it needs a node's identity. An agent's ID is random.
     let identity = disk::identity(&site.data_dir)?;
@@ -71,7 +72,7 @@ pub(super) async fn verify(
         Some(node) => {
             let nonce = Nonce(rand::random());
             let now = Timestamp::now();
-            let done = snapshot::record_check(&*catalog.store, snapshot, outcome.clone(), node, nonce, now).await;
+            let done = snapshot::record_examined(&*catalog.store, snapshot, examined, node, nonce, now).await;
             if let Err(error) = &done {
                 note(&format!("the result is not recorded in the backup store: {}", chain(error)));
             }

@@ -1,18 +1,23 @@
 //! One session of the delta writer: watches etcd, batches its changes, and uploads each batch as a delta.
 
-use super::{RETRY_DELAY, RecordingReceiver};
+use super::{RETRY_DELAY, Recording, RecordingReceiver};
+use crate::engine::branch::stream_of;
+use crate::engine::live_checksums::Follower;
 use crate::engine::progress::DeltaProgress;
 use crate::engine::{Engine, Etcd, STOPPING_INTERVAL};
 use crate::source::continuity::changes;
-use e2d_agent::{Checksum, Upload};
+use e2d_agent::Upload;
+use e2d_backup::checksum::Checksum;
 use e2d_backup::database::{Lease, Record};
-use e2d_backup::delta::{self, ChainEnd, Delta, EncodedDelta, RevisionDigest, Stream, WriteError, Writer};
+use e2d_backup::delta::{
+    self, ChainEnd, CheckedDelta, Delta, EncodedDelta, RevisionDigest, Stream, WriteError, Writer,
+};
 use e2d_backup::replica::Route;
-use e2d_backup::restorable::Auditor;
+use e2d_backup::restorable::{self, Auditor};
 use e2d_backup::store::{Disposition, StoreError};
-use e2d_core::base::id::{Digest, Nonce, Revision};
-use e2d_core::plan::deltas::DeltaStream;
-use e2d_etcd::client::{Change, Changes, Client, Kind};
+use e2d_core::base::id::{Digest, Revision};
+use e2d_core::state::branches::BranchId;
+use e2d_etcd::client::{Change, Changes, Client, Consistency, Kind};
 use e2d_support::error::chain;
 use jiff::Timestamp;
 use std::collections::HashSet;
@@ -82,17 +87,18 @@ pub(super) enum Start {
 pub(super) struct Session {
     client: Client,
     changes: Changes,
+    follower: Follower,
     writer: Writer,
     auditor: Arc<Auditor>,
     replica: Option<Arc<Route>>,
-    recording: DeltaStream,
+    recording: Recording,
     /// The stored digest of the revision at which this session resumes.
     stored: Option<Digest>,
     interval: Duration,
     /// Whether the batch has changes that already waited for an agent's election and proof.
     is_overdue: bool,
     /// Whether standbys compare the deltas with their own etcd.
-    needs_checksums: bool,
+    needs_change_sums: bool,
     stopping: CancellationToken,
     size_bytes: usize,
     leases: HashSet<i64>,
@@ -102,6 +108,8 @@ pub(super) struct Session {
     pack_upload: Option<AbortOnDropHandle<()>>,
     /// The latest revision received, and a digest of its changes, which links the next delta to this one.
     joint: RevisionDigest,
+    /// The checksum of etcd's keys at that revision.
+    checksum: Checksum,
 }
 
 /// Changes that are not uploaded yet.
@@ -110,7 +118,10 @@ struct Batch {
     joint: Digest,
     records: Vec<Record>,
     bytes: usize,
-    checksum: Checksum,
+    /// The checksum of etcd's keys at `follows`, and at each revision of `records`.
+    checksums: Vec<Checksum>,
+    /// The sum of the changes, which an agent's standbys compare with their own etcd's.
+    change_sum: e2d_agent::Checksum,
     /// When the first change arrived.
     since: Option<Instant>,
     /// When the last change arrived.
@@ -118,14 +129,15 @@ struct Batch {
 }
 
 impl Batch {
-    fn after(joint: &RevisionDigest) -> Self {
+    fn after(joint: &RevisionDigest, checksum: Checksum) -> Self {
         let (follows, joint, last_change_at) = (joint.revision(), joint.digest(), Timestamp::default());
         Self {
             follows,
             joint,
             records: Vec::new(),
             bytes: 0,
-            checksum: Checksum::default(),
+            checksums: vec![checksum],
+            change_sum: e2d_agent::Checksum::default(),
             since: None,
             last_change_at,
         }
@@ -137,18 +149,21 @@ impl Session {
     pub(super) async fn begin<E: Etcd>(
         engine: &Engine,
         etcd: &E,
-        recording: DeltaStream,
+        recording: Recording,
         start: Start,
     ) -> Result<Self, SessionEnd> {
         let Engine { store, keys, snapshots, .. } = engine;
-        let membership = recording.place;
-        let stream = Stream { epoch: membership.epoch, cluster: membership.cluster };
+        let stream = stream_of(&recording.place);
         let end = find_start(engine, stream, recording.from, start).await?;
 
         let client = etcd.client().await?;
         let is_overdue = E::IS_FOREIGN && client.status().await?.revision > end.revision;
+        let mut follower = engine.checksums.follow().await;
+        let checksum = check_start(engine, &client, &mut follower, stream, end).await?;
+
         let changes = client.follow(end.revision).await?;
-        let writer = Writer::new(store.clone(), keys, stream, Nonce(rand::random())).await?;
+        let nonce = BranchId::nonce(recording.branch, rand::random());
+        let writer = Writer::new(store.clone(), keys, stream, nonce).await?;
         // Audits then detect if the store loses the key that encrypts this session's deltas.
         engine.auditor.watch_writer(&writer);
 
@@ -160,16 +175,18 @@ impl Session {
             replica: engine.replica.as_ref().map(|replica| replica.route.clone()),
             client,
             changes,
+            follower,
             writer,
             recording,
             stored: end.joint,
             interval: snapshots.delta_interval,
             is_overdue,
-            needs_checksums: E::IS_FOREIGN,
+            needs_change_sums: E::IS_FOREIGN,
             stopping: engine.stopping.clone(),
             size_bytes: snapshots.delta_bytes,
             leases: HashSet::new(),
-            batch: Batch::after(&joint),
+            batch: Batch::after(&joint, checksum),
+            checksum,
             encoded: None,
             pack_upload: None,
             joint,
@@ -259,10 +276,9 @@ impl Session {
         }
 
         if revision.0 != previous.0 + 1 {
-            return Err(SessionEnd::Diverged(
-                self.batch.follows,
-                format!("the watch jumped from revision {previous} to {revision}"),
-            ));
+            // An agent's etcd may have been restored behind a proxy. A node restores its etcd itself.
+            let end = if self.recording.branch.is_some() { SessionEnd::Broken } else { SessionEnd::Diverged };
+            return Err(end(self.batch.follows, format!("the watch jumped from revision {previous} to {revision}")));
         }
 
         // Checked once per session: the replayed revision must have the same digest as in the last stored delta.
@@ -271,10 +287,15 @@ impl Session {
             return Err(SessionEnd::Diverged(previous, format!("revision {previous} differs from the stored delta")));
         }
 
+        let records: Vec<Record> = records.collect();
+        let checksum = self.follower.apply(revision, &records)?;
+        self.checksum = checksum.ok_or_else(|| SessionEnd::Failed(format!("revision {revision} has no checksum")))?;
+        self.batch.checksums.push(self.checksum);
+
         for record in records {
             self.joint.add(&record);
-            if self.needs_checksums {
-                self.batch.checksum += changes::checksum(&record);
+            if self.needs_change_sums {
+                self.batch.change_sum += changes::checksum(&record);
             }
             self.batch.bytes += record.value.len();
             self.batch.records.push(record);
@@ -291,7 +312,7 @@ impl Session {
         wanted: &mut RecordingReceiver,
     ) -> Result<(), SessionEnd> {
         let recording = self.recording;
-        let Batch { follows, checksum, bytes, .. } = self.batch;
+        let Batch { follows, change_sum: checksum, bytes, .. } = self.batch;
         let replay_bytes = (bytes + self.batch.records.len() * CHANGE_COST_BYTES) as u64;
         let upload = Upload { follows, last: self.joint.revision(), checksum, replay_bytes };
 
@@ -362,7 +383,7 @@ impl Session {
             })));
         }
 
-        self.batch = Batch::after(&self.joint);
+        self.batch = Batch::after(&self.joint, self.checksum);
         self.is_overdue = false;
         Ok(())
     }
@@ -372,7 +393,8 @@ impl Session {
         self.leases.extend(leases.iter().map(|lease| lease.id));
         let Batch { follows, joint, last_change_at: known_at, .. } = self.batch;
         let delta = Delta { follows, joint, leases, records: std::mem::take(&mut self.batch.records) };
-        self.writer.pack(delta, known_at).await.map_err(|error| self.classify(&error))
+        let delta = CheckedDelta::new(delta, std::mem::take(&mut self.batch.checksums));
+        self.writer.pack_checked(delta, known_at).await.map_err(|error| self.classify(&error))
     }
 
     fn classify(&self, error: &WriteError) -> SessionEnd {
@@ -428,8 +450,37 @@ async fn find_start(engine: &Engine, stream: Stream, from: Revision, start: Star
     }
 }
 
-/// Waits until the plan stops the writer, or moves it to another cluster.
-async fn cancelled(wanted: &mut RecordingReceiver, recording: DeltaStream) {
-    let is_other = |now: &Option<DeltaStream>| now.is_none_or(|now| now.place != recording.place);
+/// Returns the checksum of etcd's keys at the end of the stored chain, unless the last delta states another.
+async fn check_start(
+    engine: &Engine,
+    client: &Client,
+    follower: &mut Follower,
+    stream: Stream,
+    ChainEnd { revision, joint }: ChainEnd,
+) -> Result<Checksum, SessionEnd> {
+    let stated = match joint {
+        Some(_) => restorable::checksum_at(&*engine.store, &engine.keys, stream, revision).await?,
+        None => None,
+    };
+
+    // A new leader may not have applied all that its predecessor has uploaded.
+    let current = client.revision(Consistency::Linearizable).await?;
+    if current < revision {
+        return Err(SessionEnd::Diverged(revision, format!("etcd is at revision {current}, behind the stored deltas")));
+    }
+
+    match follower.start_at(client, revision).await {
+        Ok(checksum) if stated.is_none_or(|stated| stated == checksum) => Ok(checksum),
+        Ok(_) => Err(SessionEnd::Diverged(revision, format!("revision {revision} differs from the stored delta"))),
+        Err(error) if error.kind == Kind::Compacted => {
+            Err(SessionEnd::Broken(revision, "later revisions were compacted".to_owned()))
+        }
+        Err(error) => Err(error.into()),
+    }
+}
+
+/// Waits until the plan stops the writer, or moves it to another cluster or branch.
+pub(super) async fn cancelled(wanted: &mut RecordingReceiver, recording: Recording) {
+    let is_other = |now: &Option<Recording>| now.is_none_or(|now| !now.has_same_destination(&recording));
     let _ = wanted.wait_for(is_other).await;
 }

@@ -150,7 +150,7 @@ impl Executor {
         if world.stopping {
             Box::pin(self.back_up_last_writes(world)).await;
         } else if is_cluster_stopping {
-            self.upload_final_delta(world).await;
+            Box::pin(self.upload_before_final_snapshot(world)).await;
         }
 
         Outcome::Done

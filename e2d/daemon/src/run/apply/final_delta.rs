@@ -7,14 +7,19 @@ use super::Executor;
 use crate::code::Code;
 use crate::disk::DATABASE;
 use crate::engine::auth_recorder;
+use crate::engine::branch::stream_of;
+use crate::engine::delta_writer::Recording;
 use camino::Utf8PathBuf;
+use e2d_backup::checksum::KeyIndex;
 use e2d_backup::database::{Database, DatabaseError, Lease, Record};
-use e2d_backup::delta::{self, ChainEnd, Delta, DeltaError, RevisionDigest, Stream, WriteError, Writer};
+use e2d_backup::delta::{self, ChainEnd, CheckedDelta, Delta, DeltaError, RevisionDigest, Stream, WriteError, Writer};
 use e2d_backup::keys::{KeyError, Keys};
+use e2d_backup::restorable;
 use e2d_backup::store::{Disposition, Store};
-use e2d_core::base::id::{Nonce, Revision};
+use e2d_core::base::id::Revision;
 use e2d_core::observe::World;
 use e2d_core::plan::deltas;
+use e2d_core::state::branches::BranchId;
 use e2d_core::state::local_state::Phase;
 use e2d_support::error::chain;
 use std::collections::BTreeSet;
@@ -25,9 +30,11 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 /// The overall timeout, which delays shutdown.
-const UPLOAD_TIMEOUT: Duration = Duration::from_secs(20);
+pub(super) const UPLOAD_TIMEOUT: Duration = Duration::from_secs(20);
 /// Delay between attempts.
 const RETRY_DELAY: Duration = Duration::from_millis(250);
+/// How long a pause waits to find its branch. Its final snapshot has the last writes anyway.
+const PAUSE_PATIENCE: Duration = Duration::from_secs(3);
 
 /// How the upload of the final delta ended.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -41,23 +48,40 @@ pub(super) enum FinalDelta {
 }
 
 impl Executor {
+    /// Uploads the last writes of a member that has stopped for a pause, restore or recovery.
+    pub(super) async fn upload_before_final_snapshot(&self, world: &World) {
+        self.record_auth(world).await;
+        if deltas::stream_to_flush(world).is_none() {
+            return;
+        }
+
+        match self.final_destination(world, PAUSE_PATIENCE).await {
+            Ok(destination) => drop(self.upload_final_delta(world, destination.branch).await),
+            Err(error) => tracing::info!(%error, "skipping the final delta"),
+        }
+    }
+
+    /// Authentication may have been enabled since the last poll of etcd, and deltas do not record that.
+    pub(super) async fn record_auth(&self, world: &World) {
+        if let Some(engine) = &self.context.engine {
+            auth_recorder::flush(engine, world, self.context.data_dir.join(DATABASE)).await;
+        }
+    }
+
     /// Uploads the revisions in the stopped etcd's database that follow the last delta.
     ///
     /// `Done` only means that another attempt would add nothing. It is also returned if there is nothing to upload, and
     /// after a permanent error such as compacted revisions, which is logged.
-    pub(super) async fn upload_final_delta(&self, world: &World) -> FinalDelta {
-        // Authentication may have been enabled since the last poll of etcd, and deltas do not record that.
-        if let Some(engine) = &self.context.engine {
-            auth_recorder::flush(engine, world, self.context.data_dir.join(DATABASE)).await;
-        }
-
+    pub(super) async fn upload_final_delta(&self, world: &World, branch: Option<BranchId>) -> FinalDelta {
         // There is no stream if deltas are off or suspended, or if the epoch has ended or has no verified snapshot.
-        let Some(recording) = deltas::stream_to_flush(world) else { return FinalDelta::Done };
+        let Some(stream) = deltas::stream_to_flush(world) else { return FinalDelta::Done };
+        let recording = Recording::of(stream, world);
         let Some(store) = self.context.store.clone() else { return FinalDelta::Done };
         let flush = Flush {
             store,
             keys: self.context.backup_keys.clone(),
-            stream: Stream { epoch: recording.place.epoch, cluster: recording.place.cluster },
+            stream: stream_of(&recording.place),
+            branch,
             from: recording.from,
             database: self.context.data_dir.join(DATABASE),
             delta_bytes: self.context.config.snapshots.delta_bytes,
@@ -92,6 +116,7 @@ struct Flush {
     store: Arc<dyn Store>,
     keys: Keys,
     stream: Stream,
+    branch: Option<BranchId>,
     /// The latest revision that is known to be in the backup store.
     from: Revision,
     database: Utf8PathBuf,
@@ -125,19 +150,34 @@ impl Flush {
                 .await
                 .map_err(classify(DeltaError::disposition))?;
         let Some(first) = self.read_delta(reached).await? else { return Ok(None) };
-        if joint.is_some_and(|joint| joint != first.joint) {
+
+        let stated = restorable::checksum_at(&*self.store, &self.keys, self.stream, reached);
+        let (stated, index) = tokio::join!(stated, self.index_at(reached));
+        let (stated, mut index) = (stated.map_err(classify(DeltaError::disposition))?, index?);
+        let has_other_checksum = stated.is_some_and(|stated| stated != index.checksum());
+        if has_other_checksum || joint.is_some_and(|joint| joint != first.joint) {
             return Err(FlushError::Diverged(reached));
         }
-        let writer = Writer::new(self.store.clone(), &self.keys, self.stream, Nonce(rand::random()))
-            .await
-            .map_err(classify(KeyError::disposition))?;
+
+        let writer =
+            Writer::new(self.store.clone(), &self.keys, self.stream, BranchId::nonce(self.branch, rand::random()))
+                .await
+                .map_err(classify(KeyError::disposition))?;
         let (mut through, mut next) = (reached, Some(first));
         while let Some(delta) = next {
-            let packed = writer.pack(delta, jiff::Timestamp::now()).await.map_err(classify(WriteError::disposition))?;
+            let delta = CheckedDelta::applied_to(&mut index, delta)?;
+            let packed =
+                writer.pack_checked(delta, jiff::Timestamp::now()).await.map_err(classify(WriteError::disposition))?;
             through = writer.put(&packed).await.map_err(classify(WriteError::disposition))?.last;
             next = self.read_delta(through).await?;
         }
         Ok(Some(through))
+    }
+
+    async fn index_at(&self, revision: Revision) -> Result<KeyIndex, FlushError> {
+        let path = self.database.clone();
+        let read = tokio::task::spawn_blocking(move || Ok(Database::open(File::open(path)?)?.index_at(revision)?));
+        read.await.map_err(std::io::Error::from)?
     }
 
     /// Reads the next delta after `follows` from etcd's database.
@@ -235,6 +275,7 @@ mod tests {
             store: Arc::new(store.clone()),
             keys: Keys::new(vec![Arc::new(FileKey::new(&[7; 32]))]),
             stream: Stream { epoch: Epoch(1), cluster: ClusterId(1) },
+            branch: Some(BranchId(1)),
             from: Revision(from),
             database: "../backup/tests/data/etcd-3.6/snap.db".into(),
             delta_bytes: 1,

@@ -5,20 +5,23 @@
 //! that it is not the last one, so each does this.
 
 use super::Executor;
-use super::final_delta::FinalDelta;
+use super::final_branch::{BranchError, Destination};
+use super::final_delta::{FinalDelta, UPLOAD_TIMEOUT};
 use crate::code::Code;
 use crate::disk::DATABASE;
 use crate::engine::audit::AuditedStore;
 use crate::run::liveness;
 use crate::run::observe::disk;
 use e2d_backup::database::Database;
-use e2d_backup::lineage;
 use e2d_backup::restorable::Depth;
 use e2d_backup::snapshot::{self, Compression, SnapshotForm, SnapshotMetadata};
 use e2d_backup::store::Store;
-use e2d_core::base::id::{Nonce, Revision};
+use e2d_backup::{branches, lineage};
+use e2d_core::base::id::Revision;
 use e2d_core::observe::World;
+use e2d_core::plan::deltas;
 use e2d_core::protocol::shutdown;
+use e2d_core::state::branches::BranchId;
 use e2d_core::state::lineage::Lineage;
 use e2d_core::state::local_state::Membership;
 use e2d_support::error::chain;
@@ -50,7 +53,7 @@ impl Executor {
     /// Returns `false` if the caller should retry. `true` does not imply success: it may also mean giving up.
     pub(in crate::run) async fn back_up_last_writes(&self, world: &World) -> bool {
         let is_retry = self.has_tried_final_backup.swap(true, Ordering::Relaxed);
-        let final_delta = self.upload_final_delta(world).await;
+        self.record_auth(world).await;
 
         let Some(local_revision) = disk::read_revision(&self.context).await else { return true };
         let log_loss_once = |restorable, error: &str| {
@@ -66,6 +69,32 @@ impl Executor {
                 return true;
             }
         };
+
+        let known_restorable = shutdown::backed_up(world);
+        let was_backed_up = known_restorable >= Some(local_revision);
+        let has_backups = membership.is_some() || deltas::stream_to_flush(world).is_some();
+        let found = match (has_backups, was_backed_up) {
+            (false, _) => Ok(Destination::default()),
+            (true, true) => self.final_destination(world, RECHECK_TIMEOUT).await,
+            (true, false) => self.final_destination(world, UPLOAD_TIMEOUT).await,
+        };
+        let destination = match found {
+            Ok(destination) => destination,
+            Err(error @ BranchError::OtherHistory) => {
+                log_loss_once(None, &error.to_string());
+                return true;
+            }
+            Err(BranchError::Unknown(error)) if was_backed_up => {
+                log_unchecked(&error, local_revision);
+                return true;
+            }
+            Err(BranchError::Unknown(error)) => {
+                log_loss_once(known_restorable, &error);
+                return false;
+            }
+        };
+
+        let final_delta = self.upload_final_delta(world, destination.branch).await;
         let store = self.context.engine.as_deref().map(AuditedStore::open);
         let (Some(membership), Some(mut store)) = (membership, store) else {
             // No snapshot is required: snapshots are off, this node never served clients, or its epoch has ended.
@@ -76,8 +105,6 @@ impl Executor {
         };
 
         // Check the store even if all writes were backed up earlier, because it may have lost objects since.
-        let known_restorable = shutdown::backed_up(world);
-        let was_backed_up = known_restorable >= Some(local_revision);
         let audit = match final_delta {
             FinalDelta::Unreachable => Err("the backup store is unreachable".to_owned()),
             _ if was_backed_up => store.audit(&membership, Depth::Quick, RECHECK_TIMEOUT).await,
@@ -86,11 +113,7 @@ impl Executor {
         let restorable = match audit {
             Ok(audit) => audit.revision,
             Err(error) if was_backed_up => {
-                tracing::info!(
-                    error,
-                    revision = %local_revision,
-                    "all writes were backed up, but the store cannot be checked"
-                );
+                log_unchecked(&error, local_revision);
                 return true;
             }
             Err(error) => {
@@ -107,7 +130,7 @@ impl Executor {
                 log_loss_once(restorable, obstacle);
                 return true;
             }
-            if let Err(error) = Box::pin(self.snapshot_stopped(world, &membership)).await {
+            if let Err(error) = Box::pin(self.snapshot_stopped(world, &membership, destination.branch)).await {
                 log_loss_once(restorable, &chain(&*error));
                 return false;
             }
@@ -123,8 +146,21 @@ impl Executor {
             return true;
         }
 
-        liveness::record_shutdown(&self.context, world, local_revision, Some(local_revision)).await;
+        tokio::join!(
+            liveness::record_shutdown(&self.context, world, local_revision, Some(local_revision)),
+            self.record_reached(destination, local_revision),
+        );
         true
+    }
+
+    /// Without this record, a restore cannot notice that the last backups were lost.
+    async fn record_reached(&self, destination: Destination, revision: Revision) {
+        if let Destination { branch: Some(branch), has_forked: true } = destination
+            && let Some(store) = self.context.store.as_deref()
+            && !matches!(timeout(RECHECK_TIMEOUT, branches::record_reached(store, branch, revision)).await, Ok(Ok(())))
+        {
+            tracing::info!(%revision, "failed to record the last backed-up revision in the branch record");
+        }
     }
 
     /// Returns the membership whose writes must be restorable. Fails for adopted data that cannot be backed up yet.
@@ -138,7 +174,12 @@ impl Executor {
     }
 
     /// Uploads and verifies the stopped database, within a time that depends on its size.
-    async fn snapshot_stopped(&self, world: &World, membership: &Membership) -> Result<(), Cause> {
+    async fn snapshot_stopped(
+        &self,
+        world: &World,
+        membership: &Membership,
+        branch: Option<BranchId>,
+    ) -> Result<(), Cause> {
         let store = self.context.store.clone().ok_or("no backup store is configured")?;
         let store = store.to_the_last_byte().unwrap_or(store);
         check_epoch(&*store, world, membership).await?;
@@ -150,7 +191,7 @@ impl Executor {
         let extension = u32::try_from((2 * limit + EXIT_TIMEOUT).as_micros()).unwrap_or(u32::MAX);
         let _ = sd_notify::notify(&[NotifyState::ExtendTimeoutUsec(extension)]);
 
-        let metadata = self.describe_stopped(world, membership).await?;
+        let metadata = self.describe_stopped(world, membership, branch).await?;
         let mut file = tokio::fs::File::open(path).await?;
         let (keys, compression) = (&self.context.backup_keys, Compression::default());
         let upload =
@@ -161,14 +202,19 @@ impl Executor {
         Ok(())
     }
 
-    async fn describe_stopped(&self, world: &World, membership: &Membership) -> Result<SnapshotMetadata, Cause> {
+    async fn describe_stopped(
+        &self,
+        world: &World,
+        membership: &Membership,
+        branch: Option<BranchId>,
+    ) -> Result<SnapshotMetadata, Cause> {
         let file = fs_err::File::open(self.context.data_dir.join(DATABASE))?.into_file();
         let facts = tokio::task::spawn_blocking(move || Database::open(file)?.facts()).await??;
 
         Ok(SnapshotMetadata {
             lineage: membership.lineage,
             epoch: membership.epoch,
-            nonce: Nonce(rand::random()),
+            nonce: BranchId::nonce(branch, rand::random()),
             cluster_id: membership.cluster,
             member_id: membership.member,
             node_id: world.node().ok_or("this node has no ID yet")?,
@@ -203,6 +249,10 @@ async fn read_lineage(store: &dyn Store) -> Result<Option<Lineage>, Cause> {
         return Err("the backup store belongs to `e2d agent`".into());
     }
     Ok(Some(stored))
+}
+
+fn log_unchecked(error: &str, revision: Revision) {
+    tracing::info!(error, %revision, "all writes were backed up, but the store cannot be checked");
 }
 
 fn report_loss(world: &World, restorable: Option<Revision>, local: Revision, error: &str) {

@@ -1,9 +1,10 @@
 //! Drives the engine's audit and replica, compares the backups with etcd, and their settings with the peers'.
 
-use super::rollback::Positions;
 use super::{Reconciler, details, send_if_changed};
 use crate::code::Code;
 use crate::engine::audit::Audited;
+use e2d_core::observe::{BackupComparison, Finding};
+use e2d_core::protocol::branches;
 
 impl Reconciler {
     pub(super) fn on_audit(&mut self, audited: Audited) {
@@ -19,7 +20,16 @@ impl Reconciler {
             send_if_changed(&self.observers.audit, duty);
         }
 
-        self.context.degraded.set(Code::BackupsAhead, self.rollback.update(Positions::of(&self.world)));
+        self.context.degraded.set(Code::BackupsAhead, branches::contradiction(&self.world).map(describe));
         self.context.degraded.set(Code::BackupSettingsDiffer, details::differing_settings(&self.world));
     }
+}
+
+fn describe(BackupComparison { finding, etcd, .. }: &BackupComparison) -> String {
+    let revision = finding.revision();
+    let evidence = match finding {
+        Finding::Ahead(_) => format!("etcd was at revision {etcd}, but the backups reach revision {revision}"),
+        _ => format!("etcd's keys at revision {revision} differ from the backups"),
+    };
+    format!("{evidence}, so it was rolled back or is a copy; its writes are not backed up yet")
 }

@@ -193,6 +193,7 @@ impl Reconciler {
             degraded: context.degraded.conditions(),
             certificates: context.certificates.as_ref().map(Certificates::expiries).unwrap_or_default(),
             advice,
+            waits: &self.steps.waits,
         };
         let status = live::collect(daemon, &self.world, report, &self.metrics.numbers);
         self.world.local_details_mut().is_disk_full = full_disk::is_cause(&status);

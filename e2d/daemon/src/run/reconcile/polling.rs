@@ -116,7 +116,10 @@ impl Reconciler {
     /// change.
     pub(super) fn pace_etcd_polling(&mut self, report: &Report) {
         let peers: Vec<_> = self.world.peers.iter().map(|(node, peer)| (*node, peer.boot, peer.alive)).collect();
-        let busy = self.busy.iter().any(Option::is_some) || !report.lines.is_empty() || self.requests.has_queued();
+        let busy = self.busy.iter().any(Option::is_some)
+            || self.steps.is_active()
+            || !report.lines.is_empty()
+            || self.requests.has_queued();
         if busy || !self.world.serves() || peers != self.etcd_polling.peers {
             self.etcd_polling.active_at = self.world.now;
             self.etcd_polling.peers = peers;

@@ -18,7 +18,7 @@ use e2d_core::decision::reason::Reason;
 use e2d_core::observe::{Hold, World};
 use e2d_core::operator::{self, RequestKind, RequestRefusedError, abandoned};
 use e2d_core::plan::{TRACKS, Track};
-use e2d_core::protocol::liveness;
+use e2d_core::protocol::{branches, liveness};
 use e2d_core::state::lineage::LineageState;
 use e2d_support::error::chain;
 use std::collections::VecDeque;
@@ -277,6 +277,12 @@ impl Reconciler {
             return true;
         }
 
+        // A snapshot from before the cluster has a branch could be a copy's.
+        let is_valid_save = matches!(operation, Operation::Save) && operator::check_snapshot(&self.world).is_ok();
+        if is_valid_save && !branches::accepts_snapshot(&self.world) && waited < CHALLENGE_TIMEOUT {
+            return true;
+        }
+
         // A resize waits until every member is known to be up or down.
         let is_resize = matches!(operation, Operation::Resize { dry_run: false, .. });
         if is_resize && operator::resize::awaits_members(&self.world, waiting.since) {
@@ -376,6 +382,11 @@ impl Reconciler {
             }
             Err(refused) => self.reply(waiting.request, Err(request_error(&refused))),
 
+            Ok(Action::Archive) if !branches::accepts_snapshot(&self.world) => {
+                let message = "etcd is not known to continue the backups yet; see `e2d status` on the leader";
+                let error = RequestError::Later(message.to_owned()).with_reason(e2d_agent::Code::BackupPending);
+                self.reply(waiting.request, Err(error));
+            }
             Ok(action) if is_dry_run => {
                 let reply = custom_reply.unwrap_or_else(|| success_reply(&action, false));
                 let _ = waiting.request.answer.send(Ok(reply));

@@ -1,0 +1,159 @@
+//! Keeps the checksum of etcd's keys at each recent revision: one scan of all keys, and then each change of a watch.
+
+mod scan;
+
+use crate::source::continuity::changes::records;
+use e2d_backup::checksum::{Checksum, KeyIndex};
+use e2d_backup::database::{DatabaseError, Record};
+use e2d_core::base::id::Revision;
+use e2d_core::observe::Proof;
+use e2d_etcd::client::{CallError, Client};
+use std::collections::VecDeque;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+use tokio::sync::OwnedMutexGuard;
+
+/// How many revisions' checksums are kept, at 8 bytes each.
+const MAX_RECENT: usize = 1 << 16;
+/// The most revisions that are read from etcd's history to update the index. etcd serves a scan more cheaply than more.
+const MAX_CATCH_UP: i64 = 10_000;
+/// How long etcd may take to send a change that it has.
+const WATCH_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The checksums of one etcd process. A driver clears them before it reads another.
+#[derive(Default)]
+pub(super) struct LiveChecksums {
+    /// The keys at the last revision of `known`.
+    index: Arc<tokio::sync::Mutex<Option<KeyIndex>>>,
+    known: Arc<Mutex<Known>>,
+}
+
+#[derive(Default)]
+struct Known {
+    /// The revision of the last entry of `recent`.
+    last: Revision,
+    recent: VecDeque<Checksum>,
+    /// The revision and checksum of the last snapshot that this process took.
+    snapshot: Option<(Revision, Checksum)>,
+}
+
+impl Known {
+    fn at(&self, revision: Revision) -> Option<Checksum> {
+        let age = usize::try_from(self.last.0.checked_sub(revision.0)?).ok()?;
+        self.recent.get(self.recent.len().checked_sub(age + 1)?).copied()
+    }
+}
+
+impl LiveChecksums {
+    /// Waits for exclusive access to the index.
+    pub(super) async fn follow(&self) -> Follower {
+        Follower { index: self.index.clone().lock_owned().await, known: self.known.clone() }
+    }
+
+    /// Frees the index unless it is in use. The next writer scans etcd again.
+    pub(super) fn release_index(&self) {
+        if let Ok(mut index) = self.index.try_lock() {
+            *index = None;
+        }
+    }
+
+    pub(super) fn on_snapshot(&self, revision: Revision, checksum: Checksum) {
+        lock(&self.known).snapshot = Some((revision, checksum));
+    }
+
+    /// Holds the checksum that the backups state for a revision against etcd's.
+    pub(super) fn prove(&self, revision: Revision, stated: Checksum) -> Proof {
+        let known = lock(&self.known);
+        let own_snapshot = known.snapshot.filter(|(taken_at, _)| *taken_at == revision).map(|(_, checksum)| checksum);
+        let is_scanning = known.recent.is_empty() && self.index.try_lock().is_err();
+
+        match known.at(revision).or(own_snapshot) {
+            Some(checksum) if checksum == stated => Proof::Holds(revision),
+            Some(_) => Proof::Fails(revision),
+            None if revision > known.last && !is_scanning => Proof::NeedsComparison(revision),
+            None => Proof::Inconclusive,
+        }
+    }
+}
+
+/// Exclusive access to the index.
+pub(super) struct Follower {
+    index: OwnedMutexGuard<Option<KeyIndex>>,
+    known: Arc<Mutex<Known>>,
+}
+
+impl Follower {
+    pub(super) fn clear(&mut self) {
+        *self.index = None;
+        *lock(&self.known) = Known::default();
+    }
+
+    /// Returns the checksum at a revision that etcd has reached. [`Self::apply`] can then continue from there.
+    pub(super) async fn start_at(&mut self, client: &Client, revision: Revision) -> Result<Checksum, CallError> {
+        if self.index.is_some() {
+            self.catch_up(client, revision).await;
+            if let Some(checksum) = lock(&self.known).at(revision) {
+                return Ok(checksum);
+            }
+        }
+
+        // Two indexes must not be in memory at once.
+        *self.index = None;
+        lock(&self.known).recent.clear();
+
+        let index = Box::pin(scan::all_keys(client, revision)).await?;
+        let checksum = index.checksum();
+        *self.index = Some(index);
+
+        let mut known = lock(&self.known);
+        known.last = revision;
+        known.recent.push_back(checksum);
+        Ok(checksum)
+    }
+
+    /// Applies all records of the next revision, unless the index has them already, and returns its checksum. Returns
+    /// `None` if the revision does not follow the known ones.
+    pub(super) fn apply(&mut self, revision: Revision, records: &[Record]) -> Result<Option<Checksum>, DatabaseError> {
+        let mut known = lock(&self.known);
+        let is_next = revision.0 == known.last.0 + 1;
+        let Some(mut index) = self.index.take_if(|_| is_next) else { return Ok(known.at(revision)) };
+
+        // An invalid record leaves the index between two revisions, so it is put back only on success.
+        records.iter().try_for_each(|record| record.apply_to(&mut index))?;
+        let checksum = index.checksum();
+        *self.index = Some(index);
+
+        if known.recent.len() == MAX_RECENT {
+            known.recent.pop_front();
+        }
+        known.recent.push_back(checksum);
+        known.last = revision;
+        Ok(Some(checksum))
+    }
+
+    /// Reads etcd's changes up to a revision, as far as that works. A scan makes up for the rest.
+    async fn catch_up(&mut self, client: &Client, until: Revision) {
+        let from = lock(&self.known).last;
+        if !(1..=MAX_CATCH_UP).contains(&(until.0 - from.0)) {
+            return;
+        }
+
+        // Some releases omit a deletion at the first revision of a watch, if that is the compacted one.
+        let Ok(mut watch) = client.follow(from).await else { return };
+        while let Ok(Ok(changes)) = tokio::time::timeout(WATCH_TIMEOUT, watch.next()).await {
+            let Some(revision) = changes.first().map(|change| change.revision).filter(|at| *at > from) else {
+                continue;
+            };
+
+            let records: Vec<Record> = records(changes).collect();
+            let is_applied = matches!(self.apply(revision, &records), Ok(Some(_)));
+            if !is_applied || revision >= until {
+                return;
+            }
+        }
+    }
+}
+
+fn lock(known: &Mutex<Known>) -> MutexGuard<'_, Known> {
+    known.lock().unwrap_or_else(PoisonError::into_inner)
+}
