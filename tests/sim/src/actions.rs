@@ -267,7 +267,7 @@ fn apply_effect(sim: &mut Sim, running: &RunningAction) -> Outcome {
 }
 
 /// Applies a conditional write of the lineage object when it reaches the store.
-fn write_lineage(sim: &mut Sim, running: &RunningAction) -> Outcome {
+pub(crate) fn write_lineage(sim: &mut Sim, running: &RunningAction) -> Outcome {
     let h = running.host;
     let Action::WriteLineage { replaces, lineage } = &running.action else { return Outcome::Ok };
     let (now, mutant) = (sim.queue.now(), sim.setup.mutant);
@@ -289,7 +289,7 @@ fn write_lineage(sim: &mut Sim, running: &RunningAction) -> Outcome {
     };
     if written.is_ok() {
         sim.note(|| format!("store: epoch {} {:?} seq {}", lineage.epoch, lineage.state, lineage.seq));
-        sim.ledger.taken_over |= sim.hosts[h].is_duplicate;
+        sim.ledger.taken_over |= sim.hosts[h].is_duplicate && lineage.state != LineageState::Live;
         crate::ledger::on_lineage_write(sim, &lineage);
     }
     if sim.hosts[h].lossy {
@@ -356,8 +356,10 @@ fn finish(sim: &mut Sim, running: RunningAction, outcome: Outcome) {
             if sim.setup.mutant == Some(Mutant::ListedBeforeWritten) {
                 crate::mutants::effects::complete_snapshot(sim, store, id);
             }
-            let revision = sim.stores[store].snapshot(id).map(|snapshot| snapshot.seen.revision);
+            let snapshot = sim.stores[store].snapshot(id).map(|snapshot| (snapshot.seen.revision, snapshot.branch));
             if let Some(process) = &mut sim.hosts[h].process {
+                let own = e2d_core::protocol::branches::own(&process.world);
+                let revision = snapshot.filter(|(_, branch)| *branch >= own).map(|(revision, _)| revision);
                 process.world.archived = revision.map(|value| Seen { value, at: now });
             }
         }

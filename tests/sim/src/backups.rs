@@ -6,14 +6,21 @@ use crate::faults::scenarios::Scenario;
 use crate::faults::schedule::Drawn;
 use crate::invariants;
 use crate::mutants::Mutant;
+use crate::raft::Keyspace;
 use crate::sim::Sim;
-use e2d_core::protocol::{audit, shutdown};
+use crate::store::{RestorePoint, Store};
+use e2d_core::base::id::Revision;
+use e2d_core::base::time::Moment;
+use e2d_core::observe::Proof;
+use e2d_core::protocol::{audit, branches, shutdown};
 use e2d_core::state::local_state::Membership;
 use rand::RngExt;
 use std::time::Duration;
 
 /// The daemon's interval on S3.
-const AUDIT_INTERVAL: Duration = Duration::from_mins(1);
+pub(crate) const AUDIT_INTERVAL: Duration = Duration::from_mins(1);
+/// Its interval while the backups are not proved.
+const UNPROVED_AUDIT_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Returns the faults of the scenario. The seed selects what follows the loss.
 pub(crate) fn faults(sim: &mut Sim) -> Drawn {
@@ -67,18 +74,37 @@ pub(crate) fn audit(sim: &mut Sim, h: usize) {
     };
 
     let local_now = process.world.now;
-    let is_due =
-        process.audited_at.is_none_or(|at| local_now.since(at) >= AUDIT_INTERVAL || duty.snapshot_at >= Some(at));
+    let is_urgent = |at: Moment| duty.snapshot_at.max(duty.compared_at) >= Some(at);
+    let interval = if branches::proof(&process.world).is_some() { AUDIT_INTERVAL } else { UNPROVED_AUDIT_INTERVAL };
+    let is_due = process.audited_at.is_none_or(|at| local_now.since(at) >= interval || is_urgent(at));
     if !is_due || !host.access.is_available() || sim.setup.mutant == Some(Mutant::BackupsNeverAudited) {
         return;
     }
 
-    let restorable = sim.stores[host.store].latest_restorable(duty.membership.cluster, now);
-    process.world.observe_audit(&duty, local_now, restorable.map(|keys| keys.revision));
+    let store = &sim.stores[host.store];
+    let point = store.restore_point(duty.membership.cluster, now);
+    let proof = match point.as_ref().zip(host.volume.data.as_ref()) {
+        Some((point, disk)) => prove(store, point, &disk.applied.keys, process.branching.compacted),
+        None => Proof::Inconclusive,
+    };
+    process.world.observe_proof(proof, store.has_other_history(duty.membership.cluster), local_now);
+    process.world.observe_audit(&duty, local_now, point.map(|point| point.keys.revision));
     process.audited_at = Some(local_now);
     if audit::loss(&process.world).is_some() {
         sim.note(|| format!("host{h} finds that backups are lost"));
         sim.poll_store_now(h);
+    }
+}
+
+/// Holds the checksums of a restore point against the local keys.
+fn prove(store: &Store, point: &RestorePoint, keys: &Keyspace, compacted: Revision) -> Proof {
+    let revision = point.keys.revision;
+    match point.broken_at {
+        Some(broken_at) => Proof::Fails(broken_at),
+        None if revision > keys.revision => Proof::NeedsComparison(revision),
+        None if revision < compacted => Proof::Inconclusive,
+        None if store.checksum_at(keys, revision) == point.checksum => Proof::Holds(revision),
+        None => Proof::Fails(revision),
     }
 }
 
@@ -96,7 +122,11 @@ pub(crate) fn slow_shutdown(sim: &mut Sim) -> Drawn {
 /// the process is not shutting down.
 pub(crate) fn begin_last_backup(sim: &mut Sim, h: usize) -> Option<Duration> {
     sim.hosts[h].process.as_ref().filter(|process| process.world.stopping)?;
-    sim.flush_final_delta(h);
+
+    let destination = crate::branches::final_destination(sim, h);
+    let contradicts_deltas = destination.is_some_and(|destination| !sim.flush_final_delta(h, destination));
+    let branching = &mut sim.hosts[h].process.as_mut()?.branching;
+    (branching.final_destination, branching.contradicts_deltas) = (destination, contradicts_deltas);
 
     let longest_upload = if sim.setup.scenario == Scenario::SlowShutdown { 80_000 } else { 2_500 };
     Some(if needs_snapshot(sim, h) { sim.millis(200, longest_upload) } else { Duration::ZERO })
@@ -104,11 +134,34 @@ pub(crate) fn begin_last_backup(sim: &mut Sim, h: usize) -> Option<Duration> {
 
 /// Stores the snapshot that a shutdown may need, and records the shutdown.
 pub(crate) fn end_last_backup(sim: &mut Sim, h: usize) {
+    let Some(process) = &sim.hosts[h].process else { return };
+
+    // The daemon retries while the store is unavailable.
+    if process.branching.final_destination.is_none() {
+        begin_last_backup(sim, h);
+    }
     if needs_snapshot(sim, h) && sim.setup.mutant != Some(Mutant::StopWithoutSnapshot) {
         snapshot_stopped(sim, h);
     }
     invariants::restorable::on_graceful_stop(sim, h);
+
+    let Some(process) = &sim.hosts[h].process else { return };
+    let Some((cluster, branch)) = process.branching.final_destination else { return };
+    let (store, now) = (sim.hosts[h].store, sim.queue.now());
+    let local = sim.hosts[h].volume.data.as_ref().map(|disk| disk.applied.keys.revision).unwrap_or_default();
+    let is_backed_up = sim.stores[store].latest_restorable(cluster, now).is_some_and(|keys| keys.revision >= local);
+    if process.branching.contradicts_deltas {
+        return;
+    }
+
     crate::liveness::record_shutdown(sim, h);
+    if is_backed_up && sim.hosts[h].access.is_available() {
+        invariants::proved_backups::on_clean_stop(sim, h);
+        let has_forked = sim.stores[store].branches().branches.forks().any(|fork| fork.cluster == cluster);
+        if let Some(branch) = branch.filter(|_| has_forked) {
+            sim.stores[store].record_reached(branch, local, now);
+        }
+    }
 }
 
 /// Returns the membership whose writes a stopping process must back up.
@@ -132,5 +185,6 @@ fn needs_snapshot(sim: &Sim, h: usize) -> bool {
     };
     let restorable = sim.store(h).latest_restorable(membership.cluster, sim.queue.now());
     let is_behind = restorable.is_none_or(|keys| keys.revision < disk.applied.keys.revision);
-    is_current && is_behind && shutdown::snapshot_obstacle(&process.world, false).is_none()
+    let obstacle = shutdown::snapshot_obstacle(&process.world, process.branching.contradicts_deltas);
+    is_current && is_behind && process.branching.final_destination.is_some() && obstacle.is_none()
 }

@@ -10,6 +10,7 @@ use rand::RngExt;
 pub fn write(sim: &mut Sim) {
     let pause = sim.millis(100, 600);
     sim.queue.after(pause, Event::Client);
+    write_to_copy(sim);
     if sim.is_idle {
         return;
     }
@@ -22,6 +23,16 @@ pub fn write(sim: &mut Sim) {
     if let Some(leader) = leader {
         propose(sim, leader);
     }
+}
+
+/// Gives a copy of the cluster a write of its own. The ledger tracks only the original's.
+fn write_to_copy(sim: &mut Sim) {
+    let copies = (sim.setup.hosts..sim.hosts.len()).filter(|_| sim.setup.has_other_histories());
+    let Some(leader) = copies.into_iter().find_map(|h| sim.serving(h).and(sim.leader_for(h))) else { return };
+    let Some(disk) = &mut sim.hosts[leader].volume.data else { return };
+
+    sim.ledger.writes += 1;
+    disk.log.push(Entry { term: disk.term, op: Op::Put(sim.ledger.writes) });
 }
 
 /// Appends a new write to a leader's log.

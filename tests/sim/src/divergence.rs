@@ -51,9 +51,7 @@ pub(crate) fn faults(sim: &mut Sim) -> Drawn {
 
 /// Completes a host's pending hash, gossips it, and polls the detector.
 pub(crate) fn poll(sim: &mut Sim, h: usize) {
-    if !sim.setup.compares_hashes() {
-        return;
-    }
+    let interval = if sim.setup.compares_hashes() { INTERVAL } else { Duration::from_hours(1) };
     let host = &mut sim.hosts[h];
     let Some(process) = &mut host.process else { return };
     let hashing = &mut process.hashing;
@@ -73,9 +71,9 @@ pub(crate) fn poll(sim: &mut Sim, h: usize) {
             HashReport { claim, round, etcd: release.to_string(), revision, compacted: Revision(0), hash }
         });
         body = report.as_ref().map(HashReport::encode);
-        hashing.detector.on_hashed(&process.world, INTERVAL, report, Duration::ZERO);
+        hashing.detector.on_hashed(&process.world, interval, report, Duration::ZERO);
     }
-    let poll = hashing.detector.poll(&mut process.world, INTERVAL, sim.rng.next_u64());
+    let poll = hashing.detector.poll(&mut process.world, interval, sim.rng.next_u64());
     hashing.pending = poll.request;
     if poll.mismatched > 0 {
         sim.note(|| format!("host{h} finds {} mismatching hashes", poll.mismatched));

@@ -9,6 +9,7 @@ pub mod scenarios;
 pub mod schedule;
 
 use crate::host::Volume;
+use crate::invariants::proved_backups::Verdicts;
 use crate::mutants::Mutant;
 use crate::pods::{self, Isolation, NewVolume};
 use crate::sim::{Event, Sim};
@@ -114,8 +115,10 @@ pub enum Fault {
     ForceDelete(usize, NewVolume, Duration),
     /// The force-deleted Pods are partitioned.
     IsolateDeleted(Isolation),
-    /// A copy of each Pod and its volume starts in a duplicate network.
-    ClonePods,
+    /// A copy of each host and its disk starts in a duplicate network, except for this one.
+    CloneAll(Option<usize>),
+    /// Injects a fault, which takes a host index, on each host in the duplicate network.
+    OnCopies(fn(usize) -> Fault),
 }
 
 pub fn inject(sim: &mut Sim, fault: Fault) {
@@ -181,7 +184,8 @@ pub fn inject(sim: &mut Sim, fault: Fault) {
         Fault::DnsOutage(is_down) => sim.dns.is_down = is_down,
         Fault::ForceDelete(ordinal, volume, lifetime) => pods::force_delete(sim, ordinal, volume, lifetime),
         Fault::IsolateDeleted(isolation) => pods::isolate_deleted(sim, isolation),
-        Fault::ClonePods => pods::clone_all(sim),
+        Fault::CloneAll(except) => crate::histories::clone_all(sim, except),
+        Fault::OnCopies(fault) => (sim.setup.hosts..sim.hosts.len()).for_each(|h| inject(sim, fault(h))),
         Fault::Copy(h) => drop(sim.disk_images.insert(h, sim.hosts[h].volume.clone())),
         Fault::SetBack(h) => {
             if let Some(copy) = sim.disk_images.remove(&h).filter(|_| !sim.hosts[h].gone) {
@@ -262,6 +266,7 @@ pub(crate) fn wipe(sim: &mut Sim, h: usize) {
 fn replace_disk(sim: &mut Sim, h: usize, volume: Volume) {
     sim.power_off(h);
     sim.hosts[h].volume = volume;
+    sim.hosts[h].verdicts = Verdicts::default();
     exemptions::on_disk_lost(sim);
     sim.boot(h);
 }

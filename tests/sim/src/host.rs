@@ -1,12 +1,14 @@
 //! One simulated machine with its disk, etcd and e2d.
 
+use crate::branches::{Branching, Destination};
 use crate::divergence::Hashing;
 use crate::gossip::Gossip;
+use crate::invariants::proved_backups::Verdicts;
 use crate::mutants::MutantState;
 use crate::raft;
 use crate::sim::Event;
 use crate::store::Access;
-use e2d_core::base::id::{BootId, ClusterId, MemberId, NodeId};
+use e2d_core::base::id::{BootId, MemberId, NodeId, Revision};
 use e2d_core::base::time::Moment;
 use e2d_core::observe::{DataDir, DiskData, ExitCause, Gate, World};
 use e2d_core::plan::TRACKS;
@@ -97,8 +99,9 @@ pub struct Process {
     pub delta_stream: Option<DeltaStream>,
     /// Whether the delta writer is running.
     pub writes_deltas: bool,
-    /// The cluster and keyspace that its last delta reached.
-    pub last_delta: Option<(ClusterId, raft::Keyspace)>,
+    /// Where its delta writer has continued the backups, and the revision that it has reached.
+    pub last_delta: Option<(Destination, Revision)>,
+    pub branching: Branching,
     /// Numbers the store polls, so that a superseded one does nothing.
     pub store_polls: u64,
     /// The last store poll that succeeded.
@@ -198,6 +201,7 @@ pub struct Host {
     pub answerable_since: Option<Moment>,
     /// Since when its etcd has run in a superseded epoch although its e2d can read the store.
     pub unfenced_since: Option<Moment>,
+    pub verdicts: Verdicts,
 }
 
 impl Host {
@@ -236,6 +240,7 @@ impl Host {
             is_force_deleted: false,
             answerable_since: None,
             unfenced_since: None,
+            verdicts: Verdicts::default(),
         }
     }
 

@@ -13,6 +13,7 @@ pub mod no_empty_cluster;
 pub mod no_split_brain;
 pub mod one_change;
 pub mod one_restore_source;
+pub mod proved_backups;
 pub mod quarantine;
 pub mod quorum_preserved;
 pub mod raft_identity;
@@ -50,5 +51,8 @@ pub fn check(sim: &mut Sim) {
         latest_data_wins::check(sim);
         restorable::check(sim);
         through_raft::check(sim);
+    }
+    if sim.tick.is_multiple_of(10) {
+        proved_backups::check(sim);
     }
 }

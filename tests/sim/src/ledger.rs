@@ -84,6 +84,8 @@ pub struct Ledger {
     pub actions: u64,
     /// How many restores went live.
     pub restores: u64,
+    /// The clusters of which a disk was rolled back or copied.
+    pub copied: BTreeSet<ClusterId>,
     /// How many members were removed.
     pub evictions: u64,
     /// When the member on each host last failed. The key `None` stands for any link.

@@ -10,12 +10,14 @@
 pub mod actions;
 pub mod agent;
 pub mod backups;
+pub mod branches;
 pub mod client;
 pub mod divergence;
 pub mod dns;
 pub mod ec2;
 pub mod faults;
 pub mod gossip;
+pub mod histories;
 pub mod host;
 pub mod invariants;
 pub mod ledger;

@@ -59,6 +59,9 @@ pub(crate) fn poll(sim: &mut Sim, h: usize, boot: BootId, count: u64, at: Moment
     } else {
         Err(StorePollError::Unreachable("no answer".into()))
     };
+    if duty.reads_branches && result.is_ok() {
+        process.world.observe_branches(sim.stores[host.store].branches(), at);
+    }
     process.world.observe_liveness(duty.cluster, at, result);
     schedule(sim, h, duty.every);
 }

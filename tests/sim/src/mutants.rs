@@ -146,15 +146,21 @@ pub enum Mutant {
     RetiredIdSkipsChallenge,
     /// A copy does not register in the store, so its original cannot fence it.
     CopyNeverRegisters,
-    /// A cluster writes backups before it knows that it is not a copy.
-    CopyWritesBackups,
+    /// Backups are judged by their revisions, and not by their content.
+    OnlyRevisionsCompared,
+    /// A writer whose branch has ended uploads its deltas to the live one.
+    LateDeltaJoinsLiveBranch,
+    /// A copy's snapshot is listed with the original's.
+    SnapshotJoinsLiveBranch,
+    /// A stopping member adds its last writes to the live branch without a comparison.
+    FinalDeltaJoinsLiveBranch,
     /// The answer of a force-deleted Pod still counts after gossip has reached that Pod.
     ChallengeNeverWithdrawn,
 }
 
 impl Mutant {
     /// Every mutant, with the scenario that exposes it.
-    pub const ALL: [(Self, Scenario); 66] = [
+    pub const ALL: [(Self, Scenario); 69] = [
         (Self::UnconditionalWrite, Scenario::TwoHalves),
         (Self::RestoreWhenUnreachable, Scenario::PartitionedSpares),
         (Self::ConstantToken, Scenario::Straggler),
@@ -219,7 +225,10 @@ impl Mutant {
         (Self::CloneNeverExpires, Scenario::ForceDeletedPods),
         (Self::RetiredIdSkipsChallenge, Scenario::ForceDeletedPods),
         (Self::CopyNeverRegisters, Scenario::ClonedPods),
-        (Self::CopyWritesBackups, Scenario::ClonedPods),
+        (Self::OnlyRevisionsCompared, Scenario::Rollback),
+        (Self::LateDeltaJoinsLiveBranch, Scenario::SiteFailover),
+        (Self::SnapshotJoinsLiveBranch, Scenario::WritingCopy),
+        (Self::FinalDeltaJoinsLiveBranch, Scenario::WritingCopy),
         (Self::ChallengeNeverWithdrawn, Scenario::ForceDeletedPods),
     ];
 

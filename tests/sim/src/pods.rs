@@ -67,17 +67,6 @@ pub(crate) fn isolate_deleted(sim: &mut Sim, isolation: Isolation) {
     }
 }
 
-pub(crate) fn clone_all(sim: &mut Sim) {
-    for original in 0..sim.setup.hosts {
-        let volume = Volume { rolled_back: true, ..sim.hosts[original].volume.clone() };
-        let copy = sim.hosts.len();
-        sim.hosts.push(Host { volume, is_duplicate: true, peer_url: dns::peer_url(original), ..Host::new(original) });
-
-        let delay = sim.millis(0, 4_000);
-        sim.queue.after(delay, Event::Fault(Fault::PowerOn(copy)));
-    }
-}
-
 /// A force-deleted Pod never starts again, and its volume is lost with it.
 pub(crate) fn on_power_off(sim: &mut Sim, h: usize) {
     dns::release_address(sim, h);
@@ -177,7 +166,7 @@ pub(crate) fn force_deletions(sim: &mut Sim) -> Drawn {
 pub(crate) fn cloning(sim: &mut Sim) -> Drawn {
     let at = Duration::from_secs(80) + sim.millis(0, 5_000);
     let crash = at + Duration::from_secs(90);
-    let mut drawn = vec![(Duration::from_secs(70), Fault::Idle(true)), (at, Fault::ClonePods)];
+    let mut drawn = vec![(Duration::from_secs(70), Fault::Idle(true)), (at, Fault::CloneAll(None))];
 
     for h in 0..sim.setup.hosts {
         drawn.extend([(crash, Fault::PowerOff(h)), (crash + sim.millis(200, 30_000), Fault::PowerOn(h))]);

@@ -11,7 +11,7 @@ use crate::sim::{Event, Sim};
 use crate::store::Access;
 use e2d_core::decision::action::Action;
 use e2d_core::operator::RequestKind;
-use e2d_core::protocol::liveness;
+use e2d_core::protocol::{branches, liveness};
 use e2d_core::state::lineage::{Lineage, LineageState};
 use rand::RngExt;
 use std::time::Duration;
@@ -89,6 +89,13 @@ pub(crate) fn on_action_start(sim: &mut Sim, h: usize, action: &Action) {
     if !sim.hosts[h].is_duplicate || sim.ledger.taken_over || !matches!(action, Action::WriteLineage { .. }) {
         return;
     }
+    // A copy of the disks that has become the live history keeps its member list up to date.
+    let keeps_epoch = matches!(action, Action::WriteLineage { lineage, .. } if lineage.state == LineageState::Live);
+    let own = sim.hosts[h].process.as_ref().and_then(|process| branches::own(&process.world));
+    if keeps_epoch && own.is_some() {
+        return;
+    }
+
     let known = sim.hosts[h].volume.recall.lineage.as_ref();
     let Some(lineage) = known.filter(|lineage| is_challenged(lineage)) else { return };
     let now = sim.queue.now();

@@ -66,10 +66,17 @@ impl Setup {
     /// Returns whether the hosts are Pods, and the members are known by name.
     #[must_use]
     pub fn uses_names(&self) -> bool {
-        matches!(
+        let has_pods = matches!(
             self.scenario,
             Scenario::Pods | Scenario::DeletedPods | Scenario::ForceDeletedPods | Scenario::ClonedPods
-        )
+        );
+        has_pods || (self.has_other_histories() && self.seed % 7 < 3)
+    }
+
+    /// Returns whether the scenario is one of [`crate::histories`].
+    #[must_use]
+    pub fn has_other_histories(&self) -> bool {
+        matches!(self.scenario, Scenario::Rollback | Scenario::SiteFailover | Scenario::WritingCopy)
     }
 
     /// Returns whether all hosts come from one image, with one machine ID.
@@ -78,7 +85,7 @@ impl Setup {
         self.seed % 11 < 4
     }
 
-    /// Returns whether the members compare their keyspace hashes.
+    /// Returns whether the members compare their keyspace hashes often, and not only when a writer starts.
     #[must_use]
     pub fn compares_hashes(&self) -> bool {
         matches!(self.scenario, Scenario::Random | Scenario::Pods | Scenario::Divergence | Scenario::Upgrade)

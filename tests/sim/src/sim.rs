@@ -11,11 +11,13 @@ pub mod power;
 pub mod transport;
 
 use crate::actions::Step;
+use crate::branches::{RunningStep, StepResult};
 use crate::dns::Dns;
 use crate::faults::Fault;
 use crate::faults::scenarios::Scenario;
 use crate::host::{Host, Volume};
 use crate::ledger::Ledger;
+use crate::mutants::Mutant;
 use crate::network::Network;
 use crate::queue::Queue;
 use crate::raft::Keyspace;
@@ -60,6 +62,10 @@ pub enum Event {
     StartupReply(usize, BootId, Peer, u64, StartupReply),
     /// An action advances to its next stage.
     Action(Box<Step>),
+    /// A step of the schedule reaches the store, even if its sender has died.
+    StepApplied(usize, BootId, Box<RunningStep>),
+    /// A process learns the result of a step.
+    StepDone(usize, BootId, Box<StepResult>),
     /// A gossip packet arrives.
     Arrive(Box<transport::Packet>),
     /// All etcd members exchange a heartbeat.
@@ -127,7 +133,8 @@ impl Sim {
             ..Keyspace::default()
         });
         let writes = old.iter().flat_map(|keys| keys.writes.keys()).copied().max().unwrap_or_default();
-        let store = Store { go_backup: old, ..Store::default() };
+        let ignores_content = setup.mutant == Some(Mutant::OnlyRevisionsCompared);
+        let store = Store { go_backup: old, ignores_content, ..Store::default() };
         let mut sim = Self {
             rng: ChaCha8Rng::seed_from_u64(setup.seed),
             queue,
@@ -174,9 +181,9 @@ impl Sim {
 
     /// Records a violation of a guarantee. Only the first one is kept.
     pub fn breach(&mut self, guarantee: &str, what: &str) {
-        // After a rehearsal has taken over, two clusters exist, and only S6 and S16 still apply.
-        let applies = !self.ledger.taken_over || matches!(guarantee, "S6" | "S16");
-        // Two quorums with one cluster ID diverge and lose writes, but must still end.
+        // After a rehearsal has taken over, two clusters exist, and only S6, S16 and S32 still apply.
+        let applies = !self.ledger.taken_over || matches!(guarantee, "S6" | "S16" | "S32");
+        // Two quorums with one cluster ID diverge and lose writes, but must still end. S32 covers their backups.
         let has_diverged = self.ledger.has_two_histories && matches!(guarantee, "S3" | "S8" | "S9" | "S25" | "S26");
         // A copy lacks the original's later writes. Once that is gone, the exemption for a rollback names them.
         let is_behind = !self.ledger.overtaken_originals.is_empty() && matches!(guarantee, "S3" | "S9");
@@ -253,9 +260,15 @@ impl Sim {
             | Event::PollStore(h, boot, _)
             | Event::StorePolled(h, boot, ..)
             | Event::Liveness(h, boot, ..)
+            | Event::StepDone(h, boot, _)
             | Event::StartupReply(h, boot, ..) => (*h, *boot),
             Event::Action(step) if !step.is_in_flight() => (step.running.host, step.running.boot),
-            Event::Action(_) | Event::Arrive(_) | Event::Heartbeat | Event::Client | Event::Fault(_) => {
+            Event::Action(_)
+            | Event::StepApplied(..)
+            | Event::Arrive(_)
+            | Event::Heartbeat
+            | Event::Client
+            | Event::Fault(_) => {
                 return self.dispatch_global(event);
             }
         };
@@ -279,6 +292,7 @@ impl Sim {
             Event::PollStore(_, _, count) => self.poll_store(h, boot, count),
             Event::StorePolled(_, _, count, poll) => self.finish_store_poll(h, boot, count, *poll),
             Event::Liveness(_, _, count, at) => crate::liveness::poll(self, h, boot, count, at),
+            Event::StepDone(_, _, result) => crate::branches::finish(self, h, *result),
             Event::StartupReply(_, _, to, id, reply) => self.send_startup_reply(h, to, id, &reply),
             Event::Action(step) => crate::actions::advance(self, *step),
             _ => {}
@@ -289,6 +303,7 @@ impl Sim {
         match event {
             Event::Arrive(packet) => self.deliver_packet(packet),
             Event::Action(step) => crate::actions::advance(self, *step),
+            Event::StepApplied(h, boot, step) => crate::branches::apply(self, h, boot, *step),
             Event::Heartbeat => self.heartbeat(),
             Event::Client => crate::client::write(self),
             Event::Fault(fault) => crate::faults::inject(self, fault),

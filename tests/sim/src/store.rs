@@ -1,7 +1,11 @@
-//! A model of the backup store: the lineage object under compare-and-swap, snapshots and deltas.
+//! A model of the backup store: the lineage object and the branch record under compare-and-swap, snapshots and deltas.
 //!
 //! Writes are strongly consistent and reads may be stale. The caller injects outages, denials, latency, lost replies
 //! and late writes. Each snapshot also keeps its correct contents for the invariants.
+
+mod branches;
+
+pub use branches::RestorePoint;
 
 use crate::raft::{Keyspace, Write};
 use e2d_core::base::id::{ClusterId, Digest, Epoch, Nonce, Revision, SnapshotId};
@@ -9,8 +13,12 @@ use e2d_core::base::time::Moment;
 use e2d_core::observe::{OtherBackups, SnapshotInfo, StorePollError, StoreView, Version};
 use e2d_core::protocol::liveness::LivenessRecord;
 use e2d_core::protocol::retention::{DeltaEntry, Rules, SnapshotEntry, expired_snapshots, is_delta_expired};
+use e2d_core::state::branches::{BranchId, Branches};
 use e2d_core::state::lineage::{Lineage, Source};
 use std::collections::BTreeMap;
+
+/// A moment at which all writes to the store are visible.
+pub(crate) const LATEST: Moment = Moment(u64::MAX);
 
 /// How the store responds to one node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -47,6 +55,7 @@ pub struct SimSnapshot {
     pub cluster: ClusterId,
     /// The claim for which the source disk's data was created.
     pub claim: Nonce,
+    pub branch: Option<BranchId>,
     /// Whether it is corrupt and cannot be read.
     pub damaged: bool,
     /// When it was written.
@@ -70,6 +79,9 @@ pub struct SimDelta {
     pub last: Revision,
     /// Its writes, each with its revision.
     pub writes: Vec<(Write, Revision)>,
+    /// The checksum of its writer's keys at `follows`.
+    pub checksum: u64,
+    pub branch: Option<BranchId>,
     /// When it was written.
     pub stored_at: Moment,
 }
@@ -79,14 +91,18 @@ pub struct SimDelta {
 pub struct Store {
     /// Every version of the lineage object with its write time, oldest first. `None` records a deletion.
     pub versions: Vec<(Moment, Option<Lineage>)>,
-    /// The snapshots, oldest first.
+    /// Every version of the branch record with its write time, oldest first.
+    pub branch_versions: Vec<(Moment, Branches)>,
+    /// The snapshots of all histories, oldest first.
     pub snapshots: Vec<SimSnapshot>,
     /// The latest verified snapshot that each cluster ever had. This is ground truth, against which pruning is checked.
     pub newest_verified: BTreeMap<ClusterId, SnapshotId>,
-    /// The deltas of each cluster, ordered by last revision.
+    /// The deltas of all histories of each cluster, ordered by last revision.
     pub deltas: BTreeMap<ClusterId, Vec<SimDelta>>,
     /// The liveness record of each cluster.
     pub liveness: BTreeMap<ClusterId, LivenessRecord>,
+    /// Whether all checksums are equal, as for a mutant that compares only revisions.
+    pub ignores_content: bool,
     /// The latest Go e2d backup.
     pub go_backup: Option<Keyspace>,
 }
@@ -121,7 +137,7 @@ impl Store {
     /// number of seconds.
     pub fn prune(&mut self, lineage: &Lineage, moment: Moment, skew_secs: i64, rules: &Rules) {
         let seconds = |moment: Moment| i64::try_from(moment.0 / 1_000_000).unwrap_or(i64::MAX);
-        let existing = self.snapshots.iter().filter(|snapshot| snapshot.stored_at <= moment);
+        let existing = self.live_snapshots(moment);
         let kept = existing.filter(|snapshot| snapshot.seen.lineage == lineage.lineage).map(|snapshot| SnapshotEntry {
             id: snapshot.seen.id,
             epoch: snapshot.seen.epoch,
@@ -135,10 +151,11 @@ impl Store {
         let expired = expired_snapshots(&kept, lineage, now, rules);
         self.snapshots.retain(|snapshot| !expired.contains(&snapshot.seen.id));
         let epoch = lineage.epoch;
+        let history = self.history(lineage.cluster_id(), moment);
         self.deltas.entry(lineage.cluster_id()).or_default().retain(|delta| {
             let SimDelta { follows, last, .. } = *delta;
             let changes = DeltaEntry { epoch, follows, last, written_at: seconds(delta.stored_at) };
-            !is_delta_expired(&changes, &kept, lineage, now, rules)
+            !delta.is_in(&history) || !is_delta_expired(&changes, &kept, lineage, now, rules)
         });
     }
 
@@ -152,15 +169,19 @@ impl Store {
         let count = self.versions.partition_point(|(at, _)| *at <= moment);
         let last = count.checked_sub(1).and_then(|last| self.versions[last].1.clone());
         let lineage = last.map(|lineage| (lineage, version(count)));
-        let kept = || self.snapshots.iter().filter(|snapshot| snapshot.stored_at <= moment);
-        let readable = kept()
-            .filter(|snapshot| !snapshot.damaged)
-            .map(|snapshot| SnapshotInfo { reaches: self.restorable_revision(snapshot, moment), ..snapshot.seen });
+        let live: Vec<&SimSnapshot> = self.live_snapshots(moment).collect();
+        let kept = || live.iter().copied();
+        let readable = kept().filter(|snapshot| !snapshot.damaged).map(|snapshot| SnapshotInfo {
+            reaches: self.restorable_revision(snapshot, &live, moment),
+            ..snapshot.seen
+        });
         let of = |snapshot: &SimSnapshot| {
             if snapshot.seen.epoch > Epoch(0) { OtherBackups::Ours } else { OtherBackups::Old }
         };
         let damaged = kept().filter(|snapshot| snapshot.damaged).map(of).max().unwrap_or_default();
-        let others = damaged.max(if self.go_backup.is_some() { OtherBackups::Old } else { OtherBackups::Nothing });
+        let imported = if self.go_backup.is_some() { OtherBackups::Old } else { OtherBackups::Nothing };
+        let has_only_other_histories = live.is_empty() && self.snapshots.iter().any(|other| other.stored_at <= moment);
+        let others = if has_only_other_histories { OtherBackups::Ours } else { damaged.max(imported) };
         Ok(StoreView { lineage, archives: readable.collect(), others, ..StoreView::default() })
     }
 
@@ -193,25 +214,42 @@ impl Store {
         &mut self,
         seen: SnapshotInfo,
         keys: Keyspace,
-        (cluster, claim): (ClusterId, Nonce),
+        (cluster, claim, branch): (ClusterId, Nonce, Option<BranchId>),
         now: Moment,
     ) -> SnapshotId {
         // A snapshot that replaces a damaged one can have the same contents.
         let damaged = self.snapshots.iter().filter(|snapshot| snapshot.damaged).count();
-        let id = SnapshotId(Digest::of(format!("{seen:?}{:?}{:?}{damaged}", keys.revision, keys.writes).as_bytes()));
+        let contents = format!("{seen:?}{:?}{:?}{damaged}{branch:?}", keys.revision, keys.writes);
+        let id = SnapshotId(Digest::of(contents.as_bytes()));
         if self.snapshot(id).is_none() {
             let original = keys.clone();
             let seen = SnapshotInfo { id, ..seen };
-            self.snapshots.push(SimSnapshot { seen, keys, original, cluster, claim, damaged: false, stored_at: now });
+            self.snapshots.push(SimSnapshot {
+                seen,
+                keys,
+                original,
+                cluster,
+                claim,
+                branch,
+                damaged: false,
+                stored_at: now,
+            });
         }
         id
     }
 
-    /// Stores a delta with the writes between two states of a cluster's keyspace.
-    pub fn put_delta(&mut self, cluster: ClusterId, before: &Keyspace, after: &Keyspace, now: Moment) {
-        let is_new = |(_, revision): &(Write, Revision)| *revision > before.revision;
-        let writes = after.writes.clone().into_iter().filter(is_new).collect();
-        let delta = SimDelta { follows: before.revision, last: after.revision, writes, stored_at: now };
+    /// Stores a delta with a keyspace's writes after revision `follows`.
+    pub fn put_delta(
+        &mut self,
+        (cluster, branch): (ClusterId, Option<BranchId>),
+        follows: Revision,
+        keys: &Keyspace,
+        now: Moment,
+    ) {
+        let writes = keys.writes.clone().into_iter().filter(|(_, revision)| *revision > follows).collect();
+        let checksum = self.checksum_at(keys, follows);
+        let delta = SimDelta { follows, last: keys.revision, writes, checksum, branch, stored_at: now };
+
         let deltas = self.deltas.entry(cluster).or_default();
         let position = deltas.partition_point(|other| other.last <= delta.last);
         deltas.insert(position, delta);
@@ -220,11 +258,9 @@ impl Store {
     /// Returns the gapless chain of deltas from a snapshot up to revision `wanted`, using only those stored by
     /// `moment`.
     fn delta_chain(&self, snapshot: &SimSnapshot, wanted: Revision, moment: Moment) -> impl Iterator<Item = &SimDelta> {
-        let deltas = self.deltas.get(&snapshot.cluster).map(Vec::as_slice).unwrap_or_default();
         let mut at = snapshot.original.revision;
-        let first = deltas.partition_point(|delta| delta.last <= at);
-        deltas[first..].iter().filter(move |delta| {
-            let continues = delta.follows <= at && delta.last > at && delta.last <= wanted && delta.stored_at <= moment;
+        self.live_deltas(snapshot.cluster, at, moment).filter(move |delta| {
+            let continues = delta.follows <= at && delta.last > at && delta.last <= wanted;
             at = if continues { delta.last } else { at };
             continues
         })
@@ -232,7 +268,7 @@ impl Store {
 
     /// Returns the revision that a snapshot and its deltas reach. As in the real catalog, deltas are not followed from
     /// a snapshot that is older than a verified one.
-    fn restorable_revision(&self, snapshot: &SimSnapshot, moment: Moment) -> Revision {
+    fn restorable_revision(&self, snapshot: &SimSnapshot, live: &[&SimSnapshot], moment: Moment) -> Revision {
         let own = snapshot.seen.revision;
         let supersedes = |other: &SimSnapshot| {
             let is_newer = other.seen.revision > own && other.cluster == snapshot.cluster;
@@ -242,17 +278,17 @@ impl Store {
             return own;
         }
         // Search from the end, where the latest snapshots are.
-        if self.snapshots.iter().rev().any(supersedes) {
+        if live.iter().copied().rev().any(supersedes) {
             return own;
         }
         self.delta_chain(snapshot, Revision(i64::MAX), moment).last().map_or(own, |delta| delta.last)
     }
 
-    /// Returns the last revision in any of a cluster's deltas at `moment`, even beyond a gap.
+    /// Returns the last revision that a cluster's live history is known to have had at `moment`, even beyond a gap.
     #[must_use]
     pub fn last_delta(&self, cluster: ClusterId, moment: Moment) -> Revision {
-        let mut deltas = self.deltas.get(&cluster).into_iter().flatten();
-        deltas.rfind(|delta| delta.stored_at <= moment).map(|delta| delta.last).unwrap_or_default()
+        let last = self.live_deltas(cluster, Revision(0), moment).next_back().map(|delta| delta.last);
+        last.unwrap_or_default().max(self.history(cluster, moment).reached())
     }
 
     /// Applies a snapshot's deltas to `keys`, up to revision `wanted`.
@@ -269,7 +305,7 @@ impl Store {
     #[must_use]
     pub fn expected_restore(&self, pinned: &Source) -> Option<Keyspace> {
         let snapshot = self.snapshot(pinned.archive)?;
-        Some(self.replay(snapshot, snapshot.original.clone(), pinned.revision, Moment(u64::MAX)))
+        Some(self.replay(snapshot, snapshot.original.clone(), pinned.revision, LATEST))
     }
 
     /// Returns whether a delta or a readable snapshot of a cluster's committed data has this write.
@@ -277,15 +313,15 @@ impl Store {
     pub fn holds(&self, cluster: ClusterId, write: Write) -> bool {
         let is_usable =
             |snapshot: &&SimSnapshot| snapshot.cluster == cluster && !snapshot.damaged && !snapshot.seen.sealed;
-        let deltas = self.deltas.get(&cluster).into_iter().flatten();
-        self.snapshots.iter().filter(is_usable).any(|snapshot| snapshot.original.writes.contains_key(&write))
+        let deltas = self.live_deltas(cluster, Revision(0), LATEST);
+        self.live_snapshots(LATEST).filter(is_usable).any(|snapshot| snapshot.original.writes.contains_key(&write))
             || deltas.flat_map(|delta| &delta.writes).any(|(stored, _)| *stored == write)
     }
 
     /// Returns the first revision after `after` at which a snapshot and a delta differ, and the last revision in a delta.
     #[must_use]
     pub fn compare(&self, snapshot: &SimSnapshot, after: Revision) -> (Option<Revision>, Revision) {
-        let deltas = || self.deltas.get(&snapshot.cluster).into_iter().flatten();
+        let deltas = || self.live_deltas(snapshot.cluster, after, LATEST);
         let differs = |(write, revision): &&(Write, Revision)| {
             *revision > after
                 && *revision <= snapshot.keys.revision
@@ -298,12 +334,7 @@ impl Store {
     /// Returns the latest keyspace of a cluster that verified snapshots and deltas could restore at `moment`.
     #[must_use]
     pub fn latest_restorable(&self, cluster: ClusterId, moment: Moment) -> Option<Keyspace> {
-        let counts = |snapshot: &&SimSnapshot| {
-            snapshot.seen.verified && !snapshot.damaged && !snapshot.seen.sealed && snapshot.stored_at <= moment
-        };
-        let ours = self.snapshots.iter().filter(|snapshot| snapshot.cluster == cluster).filter(counts);
-        let newest = ours.max_by_key(|snapshot| snapshot.seen.revision)?;
-        Some(self.replay(newest, newest.original.clone(), Revision(i64::MAX), moment))
+        self.restore_point(cluster, moment).map(|point| point.keys)
     }
 
     #[must_use]
@@ -318,9 +349,11 @@ impl Store {
         if snapshot.seen.sealed {
             return;
         }
+
         let (cluster, revision) = (snapshot.cluster, snapshot.seen.revision);
-        let before = self.newest_verified.get(&cluster).and_then(|id| self.snapshot(*id));
-        if before.is_none_or(|before| before.seen.revision <= revision) {
+        let find_live = |id: SnapshotId| self.live_snapshots(LATEST).find(|snapshot| snapshot.seen.id == id);
+        let before = self.newest_verified.get(&cluster).copied().and_then(find_live);
+        if find_live(id).is_some() && before.is_none_or(|before| before.seen.revision <= revision) {
             self.newest_verified.insert(cluster, id);
         }
     }

@@ -113,7 +113,10 @@ caught! {
     catches_member_waiting_for_a_vanished_copy: CloneNeverExpires breaks S13, seed 10;
     catches_restore_after_copies_retired_their_ids: RetiredIdSkipsChallenge breaks S1, seed 4;
     catches_copy_that_the_store_never_shows: CopyNeverRegisters breaks S11, seed 0;
-    catches_backups_of_an_unchecked_copy: CopyWritesBackups breaks S31, seed 0;
+    catches_rollback_spliced_onto_the_old_backups: OnlyRevisionsCompared breaks S32, seed 0;
+    catches_backlog_of_a_superseded_site: LateDeltaJoinsLiveBranch breaks S32, seed 0;
+    catches_snapshot_of_a_copy_in_the_live_history: SnapshotJoinsLiveBranch breaks S32, seed 0;
+    catches_final_delta_of_a_restarted_copy: FinalDeltaJoinsLiveBranch breaks S32, seed 0;
     catches_successors_waiting_for_pods_that_they_saw_stop: ChallengeNeverWithdrawn breaks S13, seed 0;
 }
 

@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 
 const FILE: &str = "tests/README.md";
 /// The number of the last guarantee.
-const LAST: u32 = 31;
+const LAST: u32 = 32;
 const UNTESTED: &str = "untested";
 
 pub(super) fn check(tree: &Tree) -> Vec<Finding> {

@@ -100,8 +100,10 @@ impl Effect {
             size_bytes: 0,
             sealed: false,
         };
-        let (from, store, now) = ((disk.cluster, disk.claim), host.store, sim.queue.now());
+        let from = (disk.cluster, disk.claim, crate::branches::snapshot_branch(sim, h, disk.cluster));
+        let (store, now) = (host.store, sim.queue.now());
         invariants::fencing::on_snapshot(sim, h, seen.epoch);
+        invariants::proved_backups::on_snapshot(sim, h, from.2, keys.revision);
         let id = sim.stores[store].put_snapshot(seen, keys, from, now);
         if sim.setup.mutant == Some(Mutant::ListedBeforeWritten) {
             crate::mutants::effects::write_partial_snapshot(sim, store, id);
@@ -137,7 +139,7 @@ impl Effect {
             size_bytes: 0,
             sealed: sim.setup.mutant != Some(Mutant::SupersededSnapshotUsed),
         };
-        let (from, store, now) = ((disk.cluster, disk.claim), host.store, sim.queue.now());
+        let (from, store, now) = ((disk.cluster, disk.claim, None), host.store, sim.queue.now());
         Outcome::Snapshot(sim.stores[store].put_snapshot(seen, keys, from, now))
     }
 
@@ -181,7 +183,7 @@ impl Effect {
             sealed: false,
             verified: false,
         };
-        Outcome::Snapshot(sim.stores[store].put_snapshot(seen, keys, (ClusterId(0), Nonce(0)), now))
+        Outcome::Snapshot(sim.stores[store].put_snapshot(seen, keys, (ClusterId(0), Nonce(0), None), now))
     }
 }
 
@@ -211,6 +213,9 @@ fn try_restore(sim: &mut Sim, h: usize, source: &Source, launch: &Launch) -> Out
     let (id, mut keys) = (snapshot.seen.id, store.replay(snapshot, snapshot.keys.clone(), source.revision, now));
     if mutant.is_none() && keys.revision < source.revision {
         return failed("a delta is missing");
+    }
+    if !store.is_one_history(snapshot, source.revision, now) {
+        return failed("a delta is of another history");
     }
     if mutant != Some(Mutant::NoBump) {
         keys.revision.0 = keys.revision.0.saturating_add_unsigned(source.bump);

@@ -20,11 +20,14 @@ pub fn on_disk_lost(sim: &mut Sim) {
         sim.ledger.served.clear();
         sim.ledger.revision = Revision(0);
     }
+    let copies = sim.hosts.iter().filter(|host| host.volume.rolled_back).filter_map(|host| host.volume.data.as_ref());
+    sim.ledger.copied.extend(copies.map(|disk| disk.cluster));
+
     let clusters: Vec<ClusterId> = sim.ledger.acked.keys().copied().collect();
     for cluster in clusters {
         let in_cluster =
             |host: &&crate::host::Host| host.volume.data.as_ref().is_some_and(|disk| disk.cluster == cluster);
-        if sim.hosts.iter().any(|host| host.volume.rolled_back && in_cluster(&host)) {
+        if sim.hosts.iter().any(|host| host.volume.rolled_back && !host.is_duplicate && in_cluster(&host)) {
             exempt_rolled_back_writes(sim, cluster);
         }
     }

@@ -5,6 +5,7 @@ use crate::host::Host;
 use crate::sim::{Event, Sim};
 use e2d_core::base::id::MemberId;
 use e2d_core::decision::reason::Reason;
+use e2d_core::decision::step::Wait;
 use e2d_core::operator::{self, RequestKind, abandoned};
 use e2d_core::plan::{Track, Verdict, plan};
 use e2d_core::state::epoch_end::AfterPause;
@@ -105,13 +106,16 @@ pub(crate) fn operate(sim: &mut Sim, step: usize) {
 /// A restart alone must never have fenced one.
 pub(crate) fn restart_fenced_copies(sim: &mut Sim) {
     for h in 0..sim.hosts.len() {
-        if !sim.hosts[h].is_fenced_copy() {
+        let waits = sim.hosts[h].process.iter().flat_map(|process| &process.branching.waits);
+        let has_lost_backups = waits.into_iter().any(|wait| matches!(wait, Wait::OtherHistoryLive { .. }));
+        if !sim.hosts[h].is_fenced_copy() && !has_lost_backups {
             continue;
         }
 
-        let has_namesake = sim.hosts.iter().any(|host| host.is_force_deleted && host.peer_url == sim.hosts[h].peer_url);
-        if !has_namesake {
-            sim.breach("S31", &format!("host{h} is fenced, but no other Pod has had its name"));
+        let is_copy = |host: &Host| host.is_force_deleted || host.is_duplicate || host.volume.rolled_back;
+        let has_namesake = sim.hosts.iter().any(|host| is_copy(host) && host.peer_url == sim.hosts[h].peer_url);
+        if !has_namesake && (sim.setup.uses_names() || sim.ledger.copied.is_empty()) {
+            sim.breach("S31", &format!("host{h} is fenced, but has never had a copy"));
         }
         sim.kill_e2d(h);
         sim.boot(h);

@@ -80,10 +80,16 @@ pub enum Scenario {
     ForceDeletedPods,
     /// The Pods are cloned with their volumes into another network, with the same names and backup store.
     ClonedPods,
+    /// All disks are rolled back: see [`crate::histories`].
+    Rollback,
+    /// A copy starts while the cluster cannot reach the store, and both take writes.
+    SiteFailover,
+    /// A copy takes writes beside a cluster that can reach the store.
+    WritingCopy,
 }
 
 /// Every scenario except `NoFaults`.
-pub const ALL: [Scenario; 31] = [
+pub const ALL: [Scenario; 34] = [
     Scenario::Random,
     Scenario::AllDisksLost,
     Scenario::PartitionedRestore,
@@ -115,6 +121,9 @@ pub const ALL: [Scenario; 31] = [
     Scenario::DeletedPods,
     Scenario::ForceDeletedPods,
     Scenario::ClonedPods,
+    Scenario::Rollback,
+    Scenario::SiteFailover,
+    Scenario::WritingCopy,
 ];
 
 impl Scenario {
@@ -152,7 +161,7 @@ impl Scenario {
             Self::Straggler | Self::MemberLost => Setup { size: 3, hosts: 4, ..plain },
             Self::Replacements => Setup { size: setup.size.max(3), hosts: setup.hosts.max(4), ..plain },
             Self::Pods => Setup { initial_data: setup.initial_data, ..plain },
-            Self::DeletedPods | Self::ClonedPods => {
+            Self::DeletedPods | Self::ClonedPods | Self::Rollback | Self::SiteFailover | Self::WritingCopy => {
                 Setup { hosts: setup.size, replace_after: Duration::from_mins(5), ..plain }
             }
             Self::Import => Setup { initial_data: InitialData::Import, ..plain },
@@ -203,6 +212,9 @@ impl Scenario {
             Self::DeletedPods => crate::pods::deletions(sim),
             Self::ForceDeletedPods => crate::pods::force_deletions(sim),
             Self::ClonedPods => crate::pods::cloning(sim),
+            Self::Rollback => crate::histories::rollback(sim),
+            Self::SiteFailover => crate::histories::site_failover(sim),
+            Self::WritingCopy => crate::histories::writing_copy(sim),
             Self::NoFaults => vec![],
             Self::AllDisksLost => all_disks_lost(sim),
             Self::PartitionedRestore => partitioned_restore(sim),

@@ -19,17 +19,8 @@ const ANSWER_STEPS: u32 = 100;
 /// The copy registers, the original polls, and the copy polls. Each can take 5 s.
 const FENCING_TIME: Duration = Duration::from_secs(16);
 
-pub fn check(sim: &mut Sim) {
-    check_serving_twins(sim);
-
-    let writes_deltas = |host: &Host| host.process.as_ref().is_some_and(|process| process.delta_stream.is_some());
-    if let Some(h) = sim.hosts.iter().position(|host| host.is_duplicate && writes_deltas(host)) {
-        sim.breach("S31", &format!("host{h} in a duplicate network writes deltas"));
-    }
-}
-
 /// A member and its copy must find each other through the store, whatever the network does.
-fn check_serving_twins(sim: &mut Sim) {
+pub fn check(sim: &mut Sim) {
     let Some(twins @ [a, b]) = serving_twins(sim) else {
         sim.ledger.twins_serve_since = None;
         return;
@@ -64,9 +55,6 @@ pub fn on_action_start(sim: &mut Sim, h: usize, action: &Action) {
             check_namesake(sim, h);
         }
         Action::WriteLineage { lineage, .. } => check_new_epoch(sim, h, lineage),
-        Action::Archive if sim.hosts[h].is_duplicate => {
-            sim.breach("S31", &format!("host{h} in a duplicate network takes a snapshot"));
-        }
         _ => {}
     }
 }

@@ -16,7 +16,8 @@ use std::collections::BTreeMap;
 pub fn check(sim: &mut Sim) {
     let mut lost = None;
     for (h, host) in sim.hosts.iter().enumerate() {
-        let leads = host.runs() && host.etcd.as_ref().is_some_and(|etcd| etcd.server.has_quorum());
+        let leads =
+            host.runs() && !host.is_duplicate && host.etcd.as_ref().is_some_and(|etcd| etcd.server.has_quorum());
         let Some(disk) = host.volume.data.as_ref().filter(|_| leads) else { continue };
         let Some(acked) = sim.ledger.acked.get(&disk.cluster) else { continue };
         let missing = acked.keys().find(|write| !disk.holds(**write));
@@ -83,7 +84,7 @@ fn check_final_snapshot(sim: &mut Sim, lineage: &Lineage) {
         matches!(request.next, AfterPause::Restore(chosen) if (chosen.archive, chosen.revision) == (archive, revision))
     });
     let is_stored = |write: Write| {
-        let mut snapshots = sim.stores.iter().flat_map(|store| &store.snapshots);
+        let mut snapshots = sim.stores.iter().flat_map(|store| store.live_snapshots(sim.queue.now()));
         snapshots.any(|snapshot| {
             snapshot.seen.sealed && snapshot.cluster == cluster && snapshot.original.writes.contains_key(&write)
         })

@@ -80,7 +80,9 @@ pub fn check(sim: &mut Sim) {
     let mut twins = None;
     for (h, host) in sim.hosts.iter().enumerate() {
         let (Some(_), Some(disk)) = (&host.etcd, &host.volume.data) else { continue };
-        sim.ledger.last_run.insert(disk.member, (disk.serial, disk.applied.index));
+        if !host.is_duplicate {
+            sim.ledger.last_run.insert(disk.member, (disk.serial, disk.applied.index));
+        }
         let Some(member) = host.running_member() else { continue };
         if let Some(other) = running.insert(member, h) {
             if are_hidden_by_dns(sim, h, other) {

@@ -1,7 +1,7 @@
 //! S25, S26, S3: lost backups are replaced, a graceful stop loses nothing, and no restore silently skips a backup.
 //!
 //! All three are judged by the store's true contents, not by a node's listing. Not checked: a cluster while it has a
-//! diverged member, or after a rollback, and a stop while etcd is already down.
+//! diverged member, and a stop while etcd is already down. After a rollback, [`super::proved_backups`] applies instead.
 
 use crate::sim::Sim;
 use crate::store::Access;
@@ -75,6 +75,13 @@ pub fn on_graceful_stop(sim: &mut Sim, h: usize) {
     let has_served = host.volume.state.opened && matches!(host.volume.state.phase, Phase::Founding | Phase::Member);
     let is_live = live_cluster(sim, host.store) == Some(disk.cluster);
     if !has_served || !is_live || !host.access.is_available() || is_exempt(sim, disk.cluster) {
+        return;
+    }
+
+    // A copy warns that the backups are of another history.
+    let branching = host.process.as_ref().map(|process| &process.branching);
+    let has_warned = branching.is_some_and(|state| state.final_destination.is_none() || state.contradicts_deltas);
+    if has_warned && sim.ledger.copied.contains(&disk.cluster) {
         return;
     }
 

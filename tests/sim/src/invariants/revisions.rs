@@ -10,7 +10,7 @@ pub fn check(sim: &mut Sim) {
     let mut decreased = None;
     for (h, host) in sim.hosts.iter().enumerate() {
         let open = host.runs() && host.etcd.as_ref().is_some_and(|etcd| etcd.gate == Gate::Open);
-        let open = open && !super::fencing::is_old_image(sim, h);
+        let open = open && !host.is_duplicate && !super::fencing::is_old_image(sim, h);
         let is_checked = |disk: &&crate::raft::Disk| open && !sim.ledger.exempt.contains(&disk.cluster);
         let Some(disk) = host.volume.data.as_deref().filter(is_checked) else { continue };
         seen = seen.max(disk.applied.keys.revision);

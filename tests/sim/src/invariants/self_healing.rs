@@ -48,6 +48,7 @@ pub fn verdict(sim: &Sim, acks: u64, step: usize) -> Option<Verdict> {
         && list_is_current
         && has_full_membership(sim)
         && divergence_repair::is_healed(sim)
+        && (sim.setup.sharing != StoreSharing::Shared || super::proved_backups::is_healed(sim))
         && super::rolling_upgrade::is_finished(sim))
     .then_some(Verdict::Healed)
 }
@@ -132,7 +133,7 @@ fn lineage_needs_operator(sim: &Sim, lineage: &Lineage) -> Option<String> {
     if lineage.state == LineageState::Pausing && has_unresolvable_conflict(sim, cluster) {
         return Some("the survivor contradicts the deltas, and their chain is broken".into());
     }
-    let mut snapshots = sim.stores.iter().flat_map(|store| &store.snapshots);
+    let mut snapshots = sim.stores.iter().flat_map(|store| store.live_snapshots(sim.queue.now()));
     let readable = snapshots.any(|snapshot| !snapshot.damaged && snapshot.is_eligible(lineage));
     let claimed = lineage.claim.source.filter(|_| lineage.state == LineageState::Forming);
     let requested = lineage.ending.as_ref().and_then(|request| match request.next {
@@ -191,7 +192,9 @@ fn reports(sim: &Sim) -> String {
     let report = |(h, host): (usize, &crate::host::Host)| match &host.process {
         None => format!("host{h} down"),
         Some(process) => {
-            format!("host{h} {}", e2d_core::plan::plan(&process.world).report.to_string().replace('\n', "; "))
+            let report = e2d_core::plan::plan(&process.world).report.to_string().replace('\n', "; ");
+            let is_green = super::proved_backups::is_green(sim, h);
+            format!("host{h} {report}; {:?}; green: {is_green}", process.branching.waits)
         }
     };
     sim.hosts.iter().enumerate().map(report).collect::<Vec<_>>().join(" | ")

@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 pub fn check(sim: &mut Sim) {
     let mut seen: BTreeMap<(ClusterId, usize, u64), (&Disk, u32)> = BTreeMap::new();
     let mut broken = None;
-    for host in sim.hosts.iter().filter(|host| host.running_member().is_some()) {
+    for host in sim.hosts.iter().filter(|host| host.running_member().is_some() && !host.is_duplicate) {
         let Some(disk) = host.volume.data.as_deref() else { continue };
         let index = disk.applied.index;
         let Some(last) = index.checked_sub(1).and_then(|last| disk.log.get(last)) else { continue };

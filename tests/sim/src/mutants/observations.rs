@@ -108,7 +108,7 @@ impl Mutant {
                 answers.for_each(|reply| reply.away = false);
             }
             Self::JoinIgnoresNames if world.state.phase == Phase::Joining => forget_own_name(&mut world),
-            Self::RetiredIdSkipsChallenge | Self::CopyWritesBackups => forget_own_name(&mut world),
+            Self::RetiredIdSkipsChallenge => forget_own_name(&mut world),
             Self::NameIdentifiesOriginal => world.clone_at = None,
             Self::CloneNeverExpires => world.observe_live_processes(world.node()),
             Self::DivergenceIgnored => world.etcd.accord.strays.clear(),

@@ -3,7 +3,7 @@
 use super::{Event, Sim};
 use crate::gossip::{LINEAGE_COPY, NODE_STATE};
 use e2d_core::decision::action::Action;
-use e2d_core::plan::Track;
+use e2d_core::plan::{Schedule, Track, schedule};
 use e2d_core::state::node_state::NodeState;
 use e2d_gossip::Input;
 use rand::Rng;
@@ -38,11 +38,13 @@ impl Sim {
             self.kill_e2d(h);
             return crate::termination::drained(self, h);
         }
+        let has_new_branch = process.world.track_branch();
         process.world.track_first_snapshot();
-        let plan = match mutant {
-            None => e2d_core::plan::plan(&process.world),
-            Some(mutant) => e2d_core::plan::plan(&mutant.falsify_world(&process.world, &mut process.memo)),
+        let Schedule { plan, step, waits, .. } = match mutant {
+            None => schedule(&process.world),
+            Some(mutant) => schedule(&mutant.falsify_world(&process.world, &mut process.memo)),
         };
+        process.branching.waits = waits;
         let starts_writer = plan.recording.is_some() && !process.writes_deltas;
         (process.delta_stream, process.writes_deltas) = (plan.recording, process.writes_deltas || starts_writer);
         if starts_writer {
@@ -54,6 +56,12 @@ impl Sim {
             Some(mutant) => mutant.falsify_node_state(plan.word, &mut process.memo),
         };
         self.publish_state(h, node_state);
+        if has_new_branch {
+            self.poll_store_now(h);
+        }
+        if let Some(step) = step {
+            crate::branches::begin(self, h, step);
+        }
         let awaits_listing = self.awaits_listing(h, plan.node.as_ref());
         for (track, action) in actions {
             let Some(process) = &mut self.hosts[h].process else { return };

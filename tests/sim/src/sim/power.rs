@@ -78,7 +78,7 @@ impl Sim {
         let has_rare_snapshots = matches!(
             self.setup.scenario,
             Scenario::DisksLostAfterResume | Scenario::Survivor | Scenario::LostObjects | Scenario::SlowShutdown
-        );
+        ) || (self.setup.has_other_histories() && !self.setup.seed.is_multiple_of(3));
         let policy = Policy {
             size: self.setup.size,
             has_store: self.setup.has_store,
@@ -118,6 +118,7 @@ impl Sim {
             _ => format!("{h}.{}.{}", host.generation, host.reboots),
         };
         world.observe_gossip_address(host.addr);
+        world.enable_branches();
         let details = world.local_details_mut();
         details.advertises_name = self.setup.uses_names();
         details.kernel_boot = (!details.advertises_name).then(|| Fingerprint::of(&kernel_boot));
@@ -134,6 +135,7 @@ impl Sim {
             delta_stream: None,
             writes_deltas: false,
             last_delta: None,
+            branching: crate::branches::Branching::default(),
             store_polls: 0,
             completed_poll: 0,
             awaited_poll: None,
