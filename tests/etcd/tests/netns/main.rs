@@ -15,6 +15,7 @@ mod manual;
 mod migration;
 mod monitoring;
 mod names;
+mod nemesis;
 mod operator_requests;
 mod rehearsal;
 mod resize;

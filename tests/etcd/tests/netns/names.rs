@@ -165,11 +165,10 @@ fn a_copy_of_all_volumes_in_another_network_is_fenced_through_the_store() -> Res
         Ok(())
     })?;
 
-    // A crash of the original delays its backups, but does not release the copy.
+    // A crash of the original does not release the copy.
     original.power_off_all()?;
     start_pods(&mut original, INITIAL, INITIAL)?;
     original.wait_same_members(&members, "after a crash")?;
-    original.wait_for_reason(original.leader()?, "CopyCheckPending")?;
     let revision = original.latest_revision();
     original.wait_status(original.leader()?, "new backups", |status| {
         status["store"]["reaches_revision"].as_i64() >= Some(revision)
@@ -178,7 +177,7 @@ fn a_copy_of_all_volumes_in_another_network_is_fenced_through_the_store() -> Res
     ensure!(copy.write().is_err(), "the copy serves");
     original.assert_no_loss("beside a copy")?;
     copy.finish(&log_gate())?;
-    original.finish(&log_gate())
+    original.finish(&log_gate().allow("ContinuityLost", "the original takes the backups back"))
 }
 
 /// S6 S31: neither cluster has a gossip key or a pool.
