@@ -7,5 +7,8 @@ fn main() -> std::io::Result<()> {
         .type_attribute(".", "#[derive(serde::Serialize)]")
         .type_attribute(".", "#[allow(clippy::struct_excessive_bools)]")
         .type_attribute(".e2d.admin.v1.ResizeReply", "#[derive(Eq)]")
-        .compile_protos(&["proto/admin.proto", "proto/agent.proto", "proto/keys.proto"], &["proto"])
+        .compile_protos(
+            &["proto/admin.proto", "proto/agent.proto", "proto/keys.proto", "proto/proofs.proto"],
+            &["proto"],
+        )
 }

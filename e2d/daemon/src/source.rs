@@ -12,6 +12,7 @@ pub(crate) mod continuity;
 mod error;
 mod member;
 mod metrics;
+mod quorum;
 mod transport;
 
 pub(crate) use auth::AuthReader;
@@ -26,7 +27,8 @@ use e2d_core::state::epoch_log::Position;
 use e2d_etcd::client::{Client, Consistency, Status};
 use futures_util::future::join_all;
 use member::Member;
-use std::sync::{Arc, OnceLock};
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use tokio::sync::watch;
 use tokio_util::task::AbortOnDropHandle;
 
@@ -41,8 +43,7 @@ struct Shared {
     member: Member,
     highest_revision: watch::Sender<Revision>,
     change_sums: Arc<ChangeSums>,
-    /// Set once the other endpoints contradict this member.
-    disagreement: Arc<OnceLock<SourceError>>,
+    objections: Arc<agreement::Objections>,
     _tasks: [AbortOnDropHandle<()>; 2],
 }
 
@@ -51,6 +52,8 @@ pub(crate) struct Observation {
     pub(crate) status: Status,
     pub(crate) members: Vec<e2d_etcd::client::Member>,
     pub(crate) quota_bytes: u64,
+    /// Whether most voters have been found to have other keys, since the last observation.
+    pub(crate) is_outvoted: bool,
 }
 
 impl Observation {
@@ -82,9 +85,8 @@ pub(crate) async fn connect(config: &SourceConfig, avoided: Option<MemberId>) ->
         tracing::warn!(%error, hint = error.hint(), reason = %error.code(), "skipping an unusable endpoint");
     }
 
-    let disagreement = Arc::new(OnceLock::new());
-    let monitor =
-        tokio::spawn(agreement::monitor(config.clone(), member.clone(), survey.members, disagreement.clone()));
+    let objections = Arc::new(agreement::Objections::default());
+    let monitor = tokio::spawn(agreement::monitor(config.clone(), member.clone(), survey.members, objections.clone()));
 
     let highest_revision = watch::Sender::new(Revision(0));
     let change_sums = Arc::new(ChangeSums::new(member.client.clone()));
@@ -97,7 +99,7 @@ pub(crate) async fn connect(config: &SourceConfig, avoided: Option<MemberId>) ->
         member,
         highest_revision,
         change_sums,
-        disagreement,
+        objections,
         _tasks: tasks,
     })))
 }
@@ -143,8 +145,8 @@ impl Connection {
 
     /// Confirms that the member has a quorum, which its watch does not show. After an error, drop the connection.
     pub(crate) async fn observe(&self) -> Result<Observation, SourceError> {
-        let Shared { member, highest_revision, disagreement, .. } = &*self.0;
-        if let Some(error) = disagreement.get() {
+        let Shared { member, highest_revision, objections, .. } = &*self.0;
+        if let Some(error) = objections.disagreement.get() {
             return Err(error.clone());
         }
 
@@ -164,6 +166,7 @@ impl Connection {
         }
 
         let members = member.retry(|| member.client.members(Consistency::Local)).await?;
-        Ok(Observation { status, members, quota_bytes: self.0.quota_bytes })
+        let is_outvoted = objections.is_outvoted.swap(false, Ordering::Relaxed);
+        Ok(Observation { status, members, quota_bytes: self.0.quota_bytes, is_outvoted })
     }
 }

@@ -207,6 +207,12 @@ impl Agent {
         connection.compare_at = (epoch, now + delay);
     }
 
+    /// Records that most voters have other keys than the connected member. The next connection then shows whether the
+    /// backups have the corrupt ones.
+    pub fn on_member_outvoted(&mut self) {
+        self.suspect_member(true);
+    }
+
     /// Leaves the connected member for another one.
     pub(super) fn suspect_member(&mut self, is_outvoted: bool) -> Option<Problem> {
         let connection = self.connection.as_mut()?;

@@ -1,6 +1,7 @@
 //! Serves the admin API on the Unix socket.
 
 use super::AgentKeys;
+use super::proofs::Proof;
 use super::relay::Router;
 use super::service::AdminService;
 use crate::code::Code;
@@ -8,6 +9,7 @@ use camino::{Utf8Path, Utf8PathBuf};
 use std::io;
 use std::os::unix::fs::PermissionsExt as _;
 use tokio::net::UnixListener;
+use tokio::sync::watch;
 use tokio_stream::wrappers::UnixListenerStream;
 
 /// Why the socket could not be opened.
@@ -28,7 +30,16 @@ pub async fn serve(
     path: &Utf8Path,
     service: AdminService,
 ) -> Result<impl Future<Output = ()> + Send + use<>, ServeError> {
-    listen(path, service, None).await
+    listen(path, service, None, None).await
+}
+
+/// Like [`serve`], and also reports the last proof of the backups.
+pub(crate) async fn serve_node(
+    path: &Utf8Path,
+    service: AdminService,
+    proof: watch::Receiver<Option<Proof>>,
+) -> Result<impl Future<Output = ()> + Send + use<>, ServeError> {
+    listen(path, service, None, Some(proof)).await
 }
 
 /// Like [`serve`], but reads and writes keys through the agent's connection.
@@ -37,13 +48,14 @@ pub(crate) async fn serve_agent(
     service: AdminService,
     keys: AgentKeys,
 ) -> Result<impl Future<Output = ()> + Send + use<>, ServeError> {
-    listen(path, service, Some(keys)).await
+    listen(path, service, Some(keys), None).await
 }
 
 async fn listen(
     path: &Utf8Path,
     service: AdminService,
     agent: Option<AgentKeys>,
+    proof: Option<watch::Receiver<Option<Proof>>>,
 ) -> Result<impl Future<Output = ()> + Send + use<>, ServeError> {
     if e2d_etcd::socket::connect(path).await.is_ok() {
         return Err(ServeError::Taken(path.to_owned()));
@@ -54,6 +66,7 @@ async fn listen(
     std::fs::set_permissions(path, std::fs::Permissions::from_mode(0o600)).map_err(failed)?;
     let server = tonic::transport::Server::builder()
         .add_optional_service(agent.as_ref().map(|agent| super::drills::server(agent.connection.clone())))
+        .add_optional_service(proof.map(super::proofs::server))
         .add_service(super::keys::server(service.clone(), agent))
         .add_service(Router(service));
     Ok(async move {

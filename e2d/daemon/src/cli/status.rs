@@ -4,8 +4,9 @@ use super::exit::{Exit, Failure};
 use super::output::{Format, json};
 use super::rpc;
 use super::site::{SiteArgs, is_store_named, lacks_default_store};
+use crate::admin::{Proof, fetch_proof};
 use crate::config::SiteConfig;
-use crate::proto::Health;
+use crate::proto::{Health, StatusReply};
 use crate::status::watch::{self, View};
 use crate::status::{fix, health, offline, render};
 use clap::Args;
@@ -49,17 +50,24 @@ pub struct StatusArgs {
     pub output: Format,
 }
 
+#[derive(serde::Serialize)]
+struct StatusJson<'a> {
+    #[serde(flatten)]
+    reply: &'a StatusReply,
+    proof: Option<Proof>,
+}
+
 impl StatusArgs {
     /// Prints the status once, or on every change with `--watch`.
     pub fn execute(&self) -> Result<(), Failure> {
         let view = show(&self.site, self.watch, |view| match self.output {
-            Format::Json => json(&view.reply),
+            Format::Json => json(&StatusJson { reply: &view.reply, proof: view.proof }),
             Format::Table => {
                 let mut reply = view.reply.clone();
                 if let Some(Health { next, .. }) = &mut reply.health {
                     *next = health::select_node(next, &self.site.append_to(""));
                 }
-                Ok(render::status(&reply, view.source, Timestamp::now()))
+                Ok(render::status(&reply, view.proof, view.source, Timestamp::now()))
             }
         })?;
         if self.check { check(view.reply.health.unwrap_or_default()) } else { Ok(()) }
@@ -84,6 +92,10 @@ pub(super) fn show(
     let site = args.read(std::env::vars_os())?;
     let poll = async || {
         let mut view = fetch(args, &site).await?;
+        if view.failure.is_none() {
+            view.proof = fetch_proof(&args.socket_path(&site)).await;
+        }
+
         // Neither an offline status nor an older daemon's reply includes health.
         if view.reply.health.is_none() {
             view.reply.health = Some(health::assess(&view.reply, Timestamp::now()));
@@ -104,7 +116,7 @@ pub(super) fn show(
 /// Asks the daemon, and falls back to the data directory and the backup store.
 pub(super) async fn fetch(args: &SiteArgs, site: &SiteConfig) -> Result<View, Failure> {
     let (cause, failure) = match rpc::try_status(&args.socket_path(site)).await {
-        Ok(reply) => return Ok(View { reply, source: offline::FROM_DISK, failure: None }),
+        Ok(reply) => return Ok(View { reply, proof: None, source: offline::FROM_DISK, failure: None }),
         Err(error) => (rpc::code(&error), rpc::failure(error)),
     };
     if failure.exit() != Exit::TryAgain {
@@ -114,7 +126,7 @@ pub(super) async fn fetch(args: &SiteArgs, site: &SiteConfig) -> Result<View, Fa
     let is_store_known =
         !lacks_default_store(site) || is_store_named(&args.flags(), &std::env::vars_os().collect::<Vec<_>>())?;
     match offline::collect(site, is_store_known, cause).await {
-        Some((reply, source)) => Ok(View { reply, source, failure: Some(failure) }),
+        Some((reply, source)) => Ok(View { reply, proof: None, source, failure: Some(failure) }),
         None => Err(failure),
     }
 }

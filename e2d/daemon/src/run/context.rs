@@ -64,6 +64,8 @@ pub(crate) struct Context {
     pub(crate) etcd_session: Option<Arc<Session>>,
     /// Conditions that put the cluster at risk.
     pub(crate) degraded: Arc<Degraded>,
+    /// The last proof of the backups, for the status.
+    pub(crate) proof: tokio::sync::watch::Sender<Option<crate::admin::Proof>>,
     /// Gossip addresses from peer discovery.
     pub(crate) discovered: watch::Sender<BTreeSet<SocketAddr>>,
     /// Gossip addresses of the members in the lineage object, for when discovery is down.
@@ -164,6 +166,7 @@ impl Context {
             keyring: RwLock::new(keyring),
             config_drift: RwLock::new(None),
             degraded,
+            proof: tokio::sync::watch::Sender::new(None),
             discovered: watch::Sender::default(),
             stored_member_addresses: watch::Sender::default(),
             configured_seeds: watch::Sender::default(),

@@ -4,13 +4,15 @@
 //! histories. In one history, such a read never returns a lower revision than an earlier one, on any member. Two rounds
 //! of reads test that.
 //!
-//! Limitation: histories that are at the same revision look alike here.
+//! Histories that are at the same revision look alike here. [`super::quorum`] compares their keys.
 
 use super::SourceError;
 use super::member::Member;
+use super::quorum::Rounds;
 use crate::code::Code;
 use crate::config::agent::SourceConfig;
 use futures_util::future::join_all;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -97,18 +99,31 @@ pub(super) fn check_cluster_ids(members: &[Member]) -> Result<(), SourceError> {
     ))
 }
 
+/// What the other endpoints say about the connected member.
+#[derive(Default)]
+pub(super) struct Objections {
+    /// Set once their revisions contradict its own.
+    pub(super) disagreement: OnceLock<SourceError>,
+    /// Set each time that most of them have other keys.
+    pub(super) is_outvoted: AtomicBool,
+}
+
 /// Repeats the survey until it contradicts `chosen`. The others can be restored while its connection stays open.
 pub(super) async fn monitor(
     config: SourceConfig,
     chosen: Member,
     mut members: Vec<Member>,
-    disagreement: Arc<OnceLock<SourceError>>,
+    objections: Arc<Objections>,
 ) {
     if config.endpoints.len() == 1 {
         return;
     }
 
+    let mut rounds = Rounds::default();
     loop {
+        if rounds.is_outvoted(&chosen, &members).await {
+            objections.is_outvoted.store(true, Ordering::Relaxed);
+        }
         tokio::time::sleep(MONITOR_INTERVAL).await;
 
         let mut reopening = Vec::new();
@@ -122,7 +137,7 @@ pub(super) async fn monitor(
 
         let survey = Survey::of(members).await;
         if survey.contradicts(&chosen) {
-            disagreement.get_or_init(|| survey.disagreement());
+            objections.disagreement.get_or_init(|| survey.disagreement());
             return;
         }
         members = survey.members;

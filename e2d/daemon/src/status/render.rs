@@ -3,6 +3,7 @@
 use super::code::Code;
 use super::text::{self, duration};
 use super::{certificates, health, members};
+use crate::admin::Proof;
 use crate::proto::{Condition, Database, Drill, Health, Lineage, Replica, StatusReply, Store};
 use indicatif::BinaryBytes;
 use jiff::Timestamp;
@@ -13,7 +14,7 @@ const EXPIRY_NOTICE_SECONDS: i64 = 30 * 24 * 3600;
 
 /// Renders the output of `e2d status`: the health headline, the details, the member and peer tables, and the commands
 /// to run next. `source` says where the member list is from, if it is a saved one.
-pub(crate) fn status(reply: &StatusReply, source: &str, now: Timestamp) -> String {
+pub(crate) fn status(reply: &StatusReply, proof: Option<Proof>, source: &str, now: Timestamp) -> String {
     let Health { state, reason, message, next } = reply.health.clone().unwrap_or_else(|| health::assess(reply, now));
     let cause = if reason.is_empty() { message } else { format!("{reason}: {message}") };
     let headline = text::truncate(&format!("{state}: {cause}"));
@@ -21,6 +22,10 @@ pub(crate) fn status(reply: &StatusReply, source: &str, now: Timestamp) -> Strin
     let mut lines = Lines::default();
     lines.node(reply);
     lines.cluster(reply);
+    if let Some(Proof { revision, age_seconds, .. }) = proof {
+        let age = duration(age_seconds);
+        lines.add("proof", &format!("the backups had etcd's checksum at revision {revision}, checked {age} ago"));
+    }
     for certificate in &reply.certificates {
         if certificate.not_after_seconds < now.as_second() + EXPIRY_NOTICE_SECONDS {
             lines.add("tls", &certificates::describe(certificate, now));

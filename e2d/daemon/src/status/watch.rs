@@ -2,6 +2,7 @@
 //!
 //! On a terminal each frame replaces the previous one. A file or a pipe gets every frame, without escape sequences.
 
+use crate::admin::Proof;
 use crate::proto::StatusReply;
 use e2d_terminal::exit::Failure;
 use e2d_terminal::output;
@@ -15,6 +16,7 @@ const CLEAR: &str = "\x1b[H\x1b[2J";
 /// The result of one poll.
 pub(crate) struct View {
     pub(crate) reply: StatusReply,
+    pub(crate) proof: Option<Proof>,
     /// Where the member list is from, if not from etcd.
     pub(crate) source: &'static str,
     /// Why the daemon did not reply, if this is an offline status.

@@ -67,6 +67,7 @@ fn an_idle_node_begins_a_new_history_and_keeps_the_other() -> Result<()> {
     let cluster = rolled_back("rolled-back")?;
     wait_backed_up(&cluster, 2)?;
 
+    cluster.wait_status(0, "the proof of the new history", |status| status["proof"]["revision"] == 2)?;
     assert_eq!(backed_up_value(&cluster, &[])?, "both");
     assert_eq!(backed_up_value(&cluster, &["--branch", DISCARDED_BRANCH])?, "earlier");
 

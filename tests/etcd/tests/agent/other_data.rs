@@ -74,6 +74,24 @@ mod slow {
         })
     }
 
+    /// S32
+    #[test]
+    fn a_member_that_is_corrupt_from_the_start_is_not_what_a_restore_gets() -> Result<()> {
+        let mut cluster = Setup::new("agent_outvoted", 3).plain()?;
+        cluster.put("account", "balance-1000")?;
+        corrupt(&cluster, 1)?;
+
+        cluster.start_agent(1, &[NO_DRILLS])?;
+        cluster.wait_for_backup_of("account", "balance-1000")?;
+
+        let status = cluster.wait_healthy(1)?;
+        ensure!(status["client_url"] != cluster.endpoint(1), "{status}");
+        ensure!(status["advice"].to_string().contains("has corrupt data"), "{status}");
+
+        let cause = "member 1 is corrupt";
+        cluster.finish(&outages().allow("SourceMemberDiffers", cause).allow("ContinuityLost", cause))
+    }
+
     /// S28
     #[test]
     fn an_agent_leaves_a_corrupt_member_and_keeps_its_epoch() -> Result<()> {

@@ -210,7 +210,7 @@ impl Driver {
 
     fn on_etcd_poll(&mut self, started_at: Moment, seen: Observation) {
         let position = seen.position();
-        let Observation { status, members, quota_bytes } = seen;
+        let Observation { status, members, quota_bytes, is_outvoted } = seen;
         let alarms = status.alarms();
         let members = members.into_iter().map(|member| Member {
             id: member.id,
@@ -230,6 +230,12 @@ impl Driver {
             full: alarms.iter().filter(|alarm| alarm.kind == AlarmKind::NoSpace).map(|alarm| alarm.member).collect(),
         });
         self.etcd_version = status.version;
+
+        if is_outvoted {
+            let (endpoint, reason) = (&self.agent.world.me.client_url, e2d_agent::Code::SourceMemberDiffers);
+            tracing::warn!(endpoint, %reason, "this member's keys differ from most others'");
+            self.agent.on_member_outvoted();
+        }
     }
 
     fn on_store_poll(&mut self, poll: Result<StorePoll, StorePollError>) {

@@ -1,6 +1,7 @@
 //! Maintains metrics and degraded conditions, and publishes the node's status.
 
 use super::Reconciler;
+use crate::admin::Proof;
 use crate::code::Code;
 use crate::key_files::Certificates;
 use crate::metrics::{PublishedState, Stats};
@@ -199,6 +200,7 @@ impl Reconciler {
         self.world.local_details_mut().is_disk_full = full_disk::is_cause(&status);
         self.log_stall(&status);
 
+        self.context.proof.send_replace(Proof::of(&self.world));
         self.metrics.published.send_replace(Arc::new(PublishedState {
             at: Instant::now(),
             status,

@@ -9,7 +9,7 @@ use crate::status::health::tests::leader;
 use std::time::Duration;
 
 fn rendered(reply: &StatusReply) -> String {
-    status(reply, "", Timestamp::UNIX_EPOCH)
+    status(reply, None, "", Timestamp::UNIX_EPOCH)
 }
 
 fn with_store(store: Store) -> String {
