@@ -21,7 +21,7 @@ pub(crate) use agent_keys::AgentKeys;
 pub(crate) use client::connect_keys;
 pub use client::{AdminCallError, connect, connect_without_call_timeout};
 pub(crate) use drills::fetch_hash;
-pub(crate) use proofs::{Proof, fetch_proof};
+pub(crate) use proofs::fetch_proof;
 pub(crate) use relay::Responder;
 pub use relay::Target;
 pub use revision::RevisionProbe;

@@ -18,6 +18,7 @@ pub(crate) mod members;
 pub(crate) mod names;
 pub(crate) mod notes;
 pub(crate) mod offline;
+pub(crate) mod proof;
 pub(crate) mod render;
 pub(crate) mod stall;
 pub(crate) mod text;

@@ -3,10 +3,12 @@
 //! A read lists only the deltas past the known end of a chain. An occasional rescan detects deleted deltas.
 
 use super::{Contents, DeltaRange, ListedSnapshot};
+use crate::branches;
 use crate::delta::{self, Chain, DeltaName, Stream};
 use crate::keys::Keys;
 use crate::store::{LIST_LIMIT, Store, StoreError};
 use e2d_core::base::id::Revision;
+use e2d_core::state::branches::Branches;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use tokio::time::Instant;
@@ -62,6 +64,7 @@ impl Deltas {
         store: &dyn Store,
         keys: &Keys,
         contents: &Contents,
+        record: &Branches,
     ) -> Result<BTreeMap<Stream, DeltaRange>, StoreError> {
         let streams: BTreeSet<Stream> = unsealed(contents).map(ListedSnapshot::stream).collect();
         let streams: Vec<Stream> = streams.into_iter().rev().take(FOLLOWED).collect();
@@ -70,9 +73,10 @@ impl Deltas {
             let Some(bases) = Bases::of(contents, stream) else { continue };
             match self.0.get_mut(&stream).filter(|cursor| cursor.bases == bases && !cursor.needs_rescan()) {
                 Some(_) if bases.superseded => {}
-                Some(cursor) => cursor.advance(list(store, keys, stream, cursor.range.reaches).await?),
+                Some(cursor) => cursor.advance(list(store, keys, stream, record, cursor.range.reaches).await?),
                 None => {
-                    let names = list(store, keys, stream, bases.older.first().copied().unwrap_or(bases.best)).await?;
+                    let names =
+                        list(store, keys, stream, record, bases.older.first().copied().unwrap_or(bases.best)).await?;
                     self.0.insert(stream, Cursor::new(bases, names));
                 }
             }
@@ -139,6 +143,14 @@ fn unsealed(contents: &Contents) -> impl Iterator<Item = &ListedSnapshot> {
     contents.archives.iter().filter(|listed| !listed.archive.manifest.sealed)
 }
 
-async fn list(store: &dyn Store, keys: &Keys, stream: Stream, after: Revision) -> Result<Vec<DeltaName>, StoreError> {
-    Ok(delta::list_usable(store, keys, stream, after).await?.into_keys().collect())
+async fn list(
+    store: &dyn Store,
+    keys: &Keys,
+    stream: Stream,
+    record: &Branches,
+    after: Revision,
+) -> Result<Vec<DeltaName>, StoreError> {
+    let history = branches::history_in(store, record, stream);
+    let listing = delta::list_versions(store, keys, stream, &history, after, Revision(i64::MAX)).await?;
+    Ok(listing.deltas.into_keys().collect())
 }

@@ -97,7 +97,7 @@ impl Reader {
     pub async fn read(&mut self) -> Result<Contents, StoreError> {
         let mut contents = self.snapshots().await?;
         contents.old = self.legacy_backups(&contents).await?;
-        contents.ways = self.deltas.follow(&*self.store, &self.keys, &contents).await?;
+        contents.ways = self.deltas.follow(&*self.store, &self.keys, &contents, &self.record.branches).await?;
         Ok(contents)
     }
 

@@ -8,8 +8,8 @@ use crate::branches;
 use crate::keys::{KeyLocation, Keys};
 use crate::store::{Key, Prefix, Stamp, Store, StoreError, for_each_entry, next_page};
 use e2d_core::base::id::{ClusterId, Epoch, Nonce, Revision};
+use e2d_core::state::branches::History;
 use e2d_core::state::lineage::Lineage;
-use futures_util::future::try_join;
 use jiff::Timestamp;
 use std::collections::BTreeMap;
 use std::fmt;
@@ -143,7 +143,8 @@ pub async fn list_between(
     beyond: Revision,
     wanted: Revision,
 ) -> Result<BTreeMap<DeltaName, u64>, StoreError> {
-    let listing = list_versions(store, keys, stream, beyond, wanted).await?;
+    let history = branches::history(store, stream).await?;
+    let listing = list_versions(store, keys, stream, &history, beyond, wanted).await?;
     Ok(listing.deltas.into_iter().map(|(name, (size_bytes, _))| (name, size_bytes)).collect())
 }
 
@@ -155,19 +156,20 @@ pub(crate) struct Listing {
     pub(crate) has_other_history: bool,
 }
 
-/// Like [`list_between`], with each object's stamp.
+/// Like [`list_between`], for a history that the caller has read, and with each object's stamp.
 pub(crate) async fn list_versions(
     store: &dyn Store,
     keys: &Keys,
     stream: Stream,
+    history: &History,
     beyond: Revision,
     wanted: Revision,
 ) -> Result<Listing, StoreError> {
     let (prefix, mut after) = (Prefix::trusted(stream.prefix(PREFIX)), Some(stream.key_after(PREFIX, beyond)));
-    let (mut page, history) = try_join(next_page(store, &prefix, &mut after), branches::history(store, stream)).await?;
-
     let mut listing = Listing::default();
+
     loop {
+        let page = next_page(store, &prefix, &mut after).await?;
         for entry in &page.entries {
             let Some(name) = DeltaName::parse(&entry.key) else { continue };
             if !history.contains(name.writer, name.last) {
@@ -181,7 +183,6 @@ pub(crate) async fn list_versions(
         if !page.more || has_wanted {
             return Ok(listing);
         }
-        page = next_page(store, &prefix, &mut after).await?;
     }
 }
 

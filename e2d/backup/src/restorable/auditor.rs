@@ -4,6 +4,7 @@
 //! data is checked by its size. Corruption that changes neither a size nor a listing is left to restore drills.
 
 use super::links::{Links, Walk};
+use crate::branches;
 use crate::catalogue::{Contents, ListedSnapshot};
 use crate::checksum::Checksum;
 use crate::choice::{SelectionCriteria, Trust, choose};
@@ -193,7 +194,8 @@ impl Auditor {
         after: Revision,
         depth: Depth,
     ) -> Result<Intact, DeltaError> {
-        let listing = delta::list_versions(&*self.store, &self.keys, stream, after, Revision(i64::MAX)).await;
+        let history = branches::history(&*self.store, stream).await.map_err(DeltaError::List)?;
+        let listing = delta::list_versions(&*self.store, &self.keys, stream, &history, after, Revision(i64::MAX)).await;
         let Listing { deltas: mut listed, has_other_history } = listing.map_err(DeltaError::List)?;
         self.checked().deltas.retain(|name, _| name.stream == stream && name.last > after);
 

@@ -1,6 +1,7 @@
 //! Tests the catalogue with unreadable objects, and the request cost of polling.
 
 use crate::spy_store::SpyStore;
+use e2d_backup::branches;
 use e2d_backup::catalogue::{self, Contents, Reader};
 use e2d_backup::choice::{SelectionCriteria, SkipReason, Trust, choose};
 use e2d_backup::delta::{DeltaName, Stream};
@@ -184,6 +185,9 @@ impl Poller {
         }
         let mut read = std::mem::take(&mut *self.spy.reads.lock().unwrap());
         read.sort();
+
+        let record_reads = read.extract_if(.., |key| key.as_str() == branches::KEY).count();
+        assert_eq!(record_reads, 1, "each poll reads the branch record once");
         (contents, read)
     }
 }
@@ -252,6 +256,7 @@ async fn failed_read_is_retried_on_the_next_poll() {
     poller.memory.fail_on(check_of(&new).as_str(), Fault::Down, 1);
     let error = poller.reader.read().await.unwrap_err();
     assert!(matches!(error, StoreError::Unreachable { .. }), "{error:?}");
+    poller.spy.reads.lock().unwrap().clear();
     let (contents, _) = poller.poll().await;
     assert!(contents.find(new.id).unwrap().verified.is_some());
     assert_eq!(poller.poll().await.1, []);
@@ -294,7 +299,11 @@ async fn newest_snapshot_of_an_epoch_needs_few_reads() {
         insert_verified(&memory, revision);
     }
     assert_eq!((newest(1).await.0, newest(2).await.0), (Some((9, true)), None));
-    assert_eq!(store.reads.lock().unwrap().len(), 2, "one manifest and one verification result");
+    assert_eq!(
+        store.reads.lock().unwrap().len(),
+        3 + 2,
+        "the branch record for each call, one manifest and one verification result"
+    );
     insert_snapshot(&memory, 10);
     assert_eq!(newest(1).await, (Some((10, false)), vec![]));
     // Add one damaged snapshot and one without a manifest.
@@ -538,7 +547,10 @@ async fn pruning_resumes_listing_after_the_deltas_it_deleted() {
     let lists = store.lists.lock().unwrap().clone();
     assert_eq!(lists[..3], [None, None, Some(deltas[3599].clone())], "snapshots, keys, deltas");
     assert_eq!(lists.len(), 8, "five pages of deltas, and one of packs");
-    assert!(store.reads.lock().unwrap().iter().all(|key| key.as_str() == lineage::KEY), "manifests are cached");
+    assert!(
+        store.reads.lock().unwrap().iter().all(|key| [lineage::KEY, branches::KEY].contains(&key.as_str())),
+        "manifests are cached"
+    );
     let left = e2d_backup::delta::all_deltas(&store.memory).await.unwrap();
     assert!(left.iter().map(|name| name.last.0).eq(7201..=20_000));
     assert!(store.get(&expired_pack, 0).await.unwrap().is_none() && store.get(&kept_pack, 0).await.unwrap().is_some());

@@ -1,10 +1,12 @@
 //! S10: a learner that sends Raft traffic, but whose peer port the leader cannot reach.
 
-use crate::planned::removal;
-use crate::worlds::{NOW, add_peer, ago, empty_state, healthy_leader, name, node, url};
+use crate::worlds::{NOW, add_peer, ago, empty_state, healthy_leader, lineage_summary, name, node, url};
 use e2d_core::base::id::MemberId;
+use e2d_core::decision::action::Action;
 use e2d_core::observe::{Member, World};
+use e2d_core::plan::{Verdict, learner};
 use e2d_core::protocol::peer_port;
+use e2d_core::state::node_state::NodeState;
 use std::time::Duration;
 
 const LEARNER: MemberId = MemberId(0x1ea2);
@@ -24,8 +26,16 @@ fn blocked_for(seconds: u64) -> World {
 }
 
 fn with_spare(mut world: World) -> World {
-    add_peer(&mut world, 5, empty_state(5, node(5)), Duration::from_mins(10));
+    let spare = NodeState { known: world.lineage().map(lineage_summary), ..empty_state(5, node(5)) };
+    add_peer(&mut world, 5, spare, Duration::from_mins(10));
     world
+}
+
+fn removal(world: &World) -> Option<MemberId> {
+    match learner::consider(world) {
+        Verdict::Act(Action::Remove(evidence)) => Some(evidence.subject().member),
+        _ => None,
+    }
 }
 
 #[test]

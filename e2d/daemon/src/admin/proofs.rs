@@ -1,36 +1,17 @@
 //! The `Proofs` service of a node, and its client.
 
 use super::client::connect_endpoint;
+use crate::status::proof::Proof;
+use crate::status::proof::messages::proofs_client::ProofsClient;
+use crate::status::proof::messages::proofs_server::{Proofs, ProofsServer};
+use crate::status::proof::messages::{LatestReply, LatestRequest};
 use camino::Utf8Path;
-use e2d_core::observe::World;
-use e2d_core::protocol::branches;
-use messages::proofs_client::ProofsClient;
-use messages::proofs_server::{Proofs, ProofsServer};
-use messages::{LatestReply, LatestRequest};
 use std::time::Duration;
 use tokio::sync::watch;
 use tonic::transport::{Endpoint, Uri};
 use tonic::{Request, Response, Status};
 
-pub(crate) use messages::Proof;
-
-#[expect(clippy::pedantic, unreachable_pub, reason = "generated from proto/proofs.proto, documented there")]
-mod messages {
-    tonic::include_proto!("e2d.proofs.v1");
-}
-
 const TIMEOUT: Duration = Duration::from_secs(2);
-
-impl Proof {
-    pub(crate) fn of(world: &World) -> Option<Self> {
-        let proof = branches::proof(world).filter(|_| !branches::is_unproved(world))?;
-        Some(Self {
-            revision: proof.value.0,
-            age_seconds: world.now.since(proof.at).as_secs(),
-            quorum_revision: branches::quorum_revision(world).map(|revision| revision.0),
-        })
-    }
-}
 
 pub(super) struct ProofsService(watch::Receiver<Option<Proof>>);
 

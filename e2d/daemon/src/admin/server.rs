@@ -1,10 +1,10 @@
 //! Serves the admin API on the Unix socket.
 
 use super::AgentKeys;
-use super::proofs::Proof;
 use super::relay::Router;
 use super::service::AdminService;
 use crate::code::Code;
+use crate::status::proof::Proof;
 use camino::{Utf8Path, Utf8PathBuf};
 use std::io;
 use std::os::unix::fs::PermissionsExt as _;

@@ -11,6 +11,7 @@
 //! writer exactly one revision behind a compaction could miss it. This was observed with plain etcd, never in a delta.
 
 mod session;
+mod start;
 
 use super::branch::stream_of;
 use super::progress::DeltaProgress;
@@ -25,7 +26,8 @@ use e2d_core::protocol::branches;
 use e2d_core::state::branches::BranchId;
 use e2d_core::state::local_state::Membership;
 use e2d_support::error::chain;
-use session::{Session, SessionEnd, Start, cancelled};
+use session::{Session, SessionEnd, cancelled};
+use start::Start;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{mpsc, watch};

@@ -286,7 +286,9 @@ async fn poll_once(poller: &mut Poller, ttl: Duration) -> Result<StorePoll, Stor
     let verified_at = newest.map(|listed| listed.archive.manifest.created_at);
     let restorable = restorable(contents, stored_lineage);
 
-    let drilled = last_drill(contents, lineage_id, Timestamp::now());
+    // A drill that finds corrupt data can end its snapshot's history, and must still be reported.
+    let drilled =
+        last_drill(contents.archives.iter().chain(poller.reader.other_histories()), lineage_id, Timestamp::now());
     let drill = drilled.as_ref().map(|RecordedDrill { epoch, drill, .. }| DrillInfo {
         epoch: *epoch,
         ago: drill_age(Timestamp::now(), drill.ended_at),

@@ -10,6 +10,7 @@ use crate::drill;
 use crate::engine::Engine;
 use crate::engine::replica::Replicator;
 use crate::key_files::{self, CertificateError, Certificates};
+use crate::status::proof::Proof;
 use crate::store;
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_backup::replica::KeyedStore;
@@ -65,7 +66,7 @@ pub(crate) struct Context {
     /// Conditions that put the cluster at risk.
     pub(crate) degraded: Arc<Degraded>,
     /// The last proof of the backups, for the status.
-    pub(crate) proof: tokio::sync::watch::Sender<Option<crate::admin::Proof>>,
+    pub(crate) proof: watch::Sender<Option<Proof>>,
     /// Gossip addresses from peer discovery.
     pub(crate) discovered: watch::Sender<BTreeSet<SocketAddr>>,
     /// Gossip addresses of the members in the lineage object, for when discovery is down.
@@ -166,7 +167,7 @@ impl Context {
             keyring: RwLock::new(keyring),
             config_drift: RwLock::new(None),
             degraded,
-            proof: tokio::sync::watch::Sender::new(None),
+            proof: watch::Sender::new(None),
             discovered: watch::Sender::default(),
             stored_member_addresses: watch::Sender::default(),
             configured_seeds: watch::Sender::default(),

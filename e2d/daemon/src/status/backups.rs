@@ -28,8 +28,12 @@ fn is_in_future(time: Timestamp, now: Timestamp) -> bool {
 }
 
 /// Finds the latest restore drill of a lineage. A drill dated in the future counts only if it restored newer data.
-pub(crate) fn last_drill(contents: &Contents, owner: Option<LineageId>, now: Timestamp) -> Option<RecordedDrill> {
-    let ours = contents.archives.iter().filter(|listed| owner == Some(listed.archive.manifest.lineage));
+pub(crate) fn last_drill<'a>(
+    snapshots: impl IntoIterator<Item = &'a ListedSnapshot>,
+    owner: Option<LineageId>,
+    now: Timestamp,
+) -> Option<RecordedDrill> {
+    let ours = snapshots.into_iter().filter(|listed| owner == Some(listed.archive.manifest.lineage));
     let drilled = ours.filter_map(|listed| {
         let (archive, drill) = (&listed.archive, listed.drill.clone()?);
         Some(RecordedDrill { archive: archive.id, epoch: archive.manifest.epoch, drill })
@@ -113,7 +117,8 @@ mod tests {
             ListedSnapshot { archive: archive.clone(), verified: None, drill, unread: None }
         };
         let contents = Contents { archives: drills.iter().map(listed).collect(), ..Contents::default() };
-        last_drill(&contents, Some(archive.manifest.lineage), hour(now)).unwrap().drill.ended_at.as_second() / 3600
+        last_drill(&contents.archives, Some(archive.manifest.lineage), hour(now)).unwrap().drill.ended_at.as_second()
+            / 3600
     }
 
     /// S15

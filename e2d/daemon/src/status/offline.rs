@@ -184,7 +184,8 @@ async fn read_store(site: &SiteConfig) -> Option<(Store, Option<Lineage>)> {
         Err(error) => Store { url, trouble: error.to_string(), reason: error.code().to_string(), ..Store::default() },
         Ok(contents) => {
             let now = jiff::Timestamp::now();
-            let drilled = backups::last_drill(&contents, stored_lineage.as_ref().map(|object| object.lineage), now);
+            let drilled =
+                backups::last_drill(&contents.archives, stored_lineage.as_ref().map(|object| object.lineage), now);
             Store {
                 url,
                 lineage: stored_lineage.as_ref().map(convert::lineage),

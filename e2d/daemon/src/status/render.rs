@@ -1,9 +1,9 @@
 //! Renders a status reply as text, for `e2d status`, `e2d members` and `e2d plan`. Pure.
 
 use super::code::Code;
+use super::proof::Proof;
 use super::text::{self, duration};
 use super::{certificates, health, members};
-use crate::admin::Proof;
 use crate::proto::{Condition, Database, Drill, Health, Lineage, Replica, StatusReply, Store};
 use indicatif::BinaryBytes;
 use jiff::Timestamp;

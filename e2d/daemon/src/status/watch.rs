@@ -2,7 +2,7 @@
 //!
 //! On a terminal each frame replaces the previous one. A file or a pipe gets every frame, without escape sequences.
 
-use crate::admin::Proof;
+use super::proof::Proof;
 use crate::proto::StatusReply;
 use e2d_terminal::exit::Failure;
 use e2d_terminal::output;

@@ -74,6 +74,9 @@ const RETENTION: [CrashPoint; 12] = [
 /// The crash points of recording a member's kernel boot ID, which a later restore reads.
 const LIVENESS: [CrashPoint; 2] = [Before("PUT liveness"), After("PUT liveness")];
 
+/// The crash points of beginning a branch, which each start does.
+const BRANCH: [CrashPoint; 2] = [Before("PUT branches"), After("PUT branches")];
+
 /// The crash points of a restore onto an empty disk.
 const RESTORE: [CrashPoint; 11] = [
     Before("PUT lineage"),
@@ -296,7 +299,7 @@ impl Harness {
 
     /// Checks that every kind of write request that occurred has a crash point, then stops the node and checks its log.
     fn finish(self, gate: &LogGate) -> Result<()> {
-        let points = [&BACKUP[..], &RETENTION, &LIVENESS, &RESTORE, &PAUSE, &RESUME].concat();
+        let points = [&BACKUP[..], &RETENTION, &LIVENESS, &BRANCH, &RESTORE, &PAUSE, &RESUME].concat();
         for kind in &*self.writes.lock().unwrap_or_else(PoisonError::into_inner) {
             let is_named = |point: &CrashPoint| matches!(point, Before(what) | After(what) if what == kind);
             ensure!(points.iter().any(is_named), "no crash point covers {kind}");
@@ -500,7 +503,7 @@ mod slow {
 
         // Without its record, the member writes its boot ID again.
         fs_err::remove_dir_all(harness.cluster.path("store/liveness"))?;
-        for point in LIVENESS {
+        for point in [LIVENESS, BRANCH].concat() {
             harness.start()?;
             harness.run_until(point, |_| Ok(()))?;
             harness.crash()?;

@@ -89,7 +89,7 @@ fn drill_detects_a_backup_that_differs_from_the_cluster() -> Result<()> {
     cluster.serve_with(&["--drill-interval", "4s"])?;
     cluster.etcdctl(0, &["put", "here", "the-right-value"])?;
     cluster.etcdctl(0, &["put", "after", "it"])?;
-    let before = cluster.wait_status(0, "a drill to pass", |status| drill_passed(status, 3))?;
+    cluster.wait_status(0, "a drill to pass", |status| drill_passed(status, 3))?;
     let database = cluster.data_dir(0).join("member/snap/db");
     let file = std::fs::OpenOptions::new().read(true).write(true).open(&database)?;
     let corrupt = || {
@@ -109,18 +109,21 @@ fn drill_detects_a_backup_that_differs_from_the_cluster() -> Result<()> {
             && status["health"]["reason"] == "BackupUnrestorable"
             && status["advice"].to_string().contains("--drill")
     })?;
-    let snapshots = before["store"]["archives"].as_i64();
-    cluster.wait_status(0, "another backup", |status| status["store"]["archives"].as_i64() > snapshots)?;
-    let list: Value = serde_json::from_str(&cluster.run_ok(0, &["snapshot", "list", "--output", "json"])?)?;
-    let states: Vec<&Value> = list.as_array().into_iter().flatten().map(|row| &row["state"]).collect();
-    ensure!(
-        states.iter().any(|state| **state == "not verified"),
-        "the differing snapshot still counts as verified: {list:#}"
-    );
+
+    // The corrupt data begins a new history, so that the earlier backups never expire.
+    wait_for(WAIT_TIMEOUT, "the earlier backups to be set aside", || {
+        let list: Value = serde_json::from_str(&cluster.run_ok(0, &["snapshot", "list", "--output", "json"])?)?;
+        let states: Vec<&Value> = list.as_array().into_iter().flatten().map(|row| &row["state"]).collect();
+        ensure!(states == ["verified", "other history", "other history"], "{list:#}");
+        Ok(())
+    })?;
+
     cluster.wait_status(0, "a drill of the new snapshot to pass", |status| drill_passed(status, 3))?;
 
     let log_gate = base_log_gate()
         .allow(FAILED, "the test corrupts the member's database")
+        .allow("BackupsAhead", "the next snapshot differs from the deltas")
+        .allow("ContinuityLost", "the next snapshot differs from the deltas")
         .allow("BackupsIncomplete", "an audit between the failed drill and the next snapshot finds none verified");
     cluster.finish(&log_gate)
 }

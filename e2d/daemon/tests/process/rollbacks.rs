@@ -12,6 +12,7 @@ const DISCARDED_BRANCH: &str = "2";
 
 fn log_gate() -> LogGate {
     base_log_gate()
+        .allow("BackupsAhead", "the disk was rolled back")
         .allow("ContinuityLost", "the disk was rolled back")
         .allow("quarantined etcd data", "a restore quarantines the old data")
 }
@@ -71,8 +72,8 @@ fn an_idle_node_begins_a_new_history_and_keeps_the_other() -> Result<()> {
     assert_eq!(backed_up_value(&cluster, &[])?, "both");
     assert_eq!(backed_up_value(&cluster, &["--branch", DISCARDED_BRANCH])?, "earlier");
 
-    let listing = cluster.run_ok(0, &["snapshot", "list"])?;
-    assert!(listing.contains(&format!("--branch {DISCARDED_BRANCH}")), "{listing}");
+    let (_, notes) = cluster.outputs(0, &["snapshot", "list"])?;
+    assert!(notes.contains(&format!("--branch {DISCARDED_BRANCH}")), "{notes}");
     cluster.finish(&log_gate())
 }
 

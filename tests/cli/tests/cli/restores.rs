@@ -177,7 +177,7 @@ fn cluster_restore_requires_a_running_daemon() {
     let output = cluster();
     assert_error(&output, 75, "DaemonDown", "hint: start e2d or its service");
     assert!(fs::read(&object).unwrap() == before, "the lineage was written");
-    fs::write(&object, "{\"format\": 2}").unwrap();
+    fs::write(&object, "{\"format\": 3}").unwrap();
     let output = cluster();
-    assert_error(&output, 1, "StoreInvalid", "format 2");
+    assert_error(&output, 1, "StoreInvalid", "format 3");
 }

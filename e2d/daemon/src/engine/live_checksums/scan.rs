@@ -52,7 +52,7 @@ struct Page {
     start: Vec<u8>,
     prefix: Vec<u8>,
     limit: usize,
-    /// How many bytes of the prefix to drop once it has no more keys. It doubles while pages are empty.
+    /// How many bytes the last widening dropped from the prefix. It doubles while pages are empty.
     step: usize,
 }
 
@@ -84,11 +84,11 @@ impl Page {
         if has_more && let (Some(first), Some(last)) = (keys.first(), keys.last()) {
             // A single key shares its whole length with itself, which would make every other page empty.
             let shared = first.iter().zip(*last).take_while(|(a, b)| a == b).count().min(last.len() - 1);
-            return Some(Self { start: [last, &[0][..]].concat(), prefix: last[..shared].to_vec(), limit, step: 1 });
+            return Some(Self { start: [last, &[0][..]].concat(), prefix: last[..shared].to_vec(), limit, step: 0 });
         }
 
         let start = self.key_after_prefix()?;
-        let step = if keys.is_empty() { self.step * 2 } else { 1 };
+        let step = if keys.is_empty() { (self.step * 2).max(1) } else { 1 };
         let prefix = start[..start.len().saturating_sub(step)].to_vec();
         Some(Self { start, prefix, limit, step })
     }

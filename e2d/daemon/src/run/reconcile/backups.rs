@@ -31,5 +31,5 @@ fn describe(BackupComparison { finding, etcd, .. }: &BackupComparison) -> String
         Finding::Ahead(_) => format!("etcd was at revision {etcd}, but the backups reach revision {revision}"),
         _ => format!("etcd's keys at revision {revision} differ from the backups"),
     };
-    format!("{evidence}, so it was rolled back or is a copy; its writes are not backed up yet")
+    format!("{evidence}, so it was rolled back, is a copy, or is corrupt; its writes are not backed up yet")
 }

@@ -1,10 +1,10 @@
 //! Maintains metrics and degraded conditions, and publishes the node's status.
 
 use super::Reconciler;
-use crate::admin::Proof;
 use crate::code::Code;
 use crate::key_files::Certificates;
 use crate::metrics::{PublishedState, Stats};
+use crate::status::proof::Proof;
 use crate::status::{full_disk, live};
 use e2d_core::base::code::Code as CoreCode;
 use e2d_core::base::time::Moment;

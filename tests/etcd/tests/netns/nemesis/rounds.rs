@@ -257,6 +257,13 @@ fn retire(mut site: Site) -> Result<()> {
     site.crash()?;
 
     let cause = "disks are rolled back and copied, and the store fails";
-    let codes = ["ContinuityLost", "WritesNotBackedUp", "DeltaChainBroken", "DeltasStalled", "StoreUnavailable"];
+    let codes = [
+        "BackupsAhead",
+        "ContinuityLost",
+        "WritesNotBackedUp",
+        "DeltaChainBroken",
+        "DeltaUploadFailed",
+        "StoreUnavailable",
+    ];
     site.cluster.finish(&codes.into_iter().fold(crate::log_gate(), |gate, code| gate.allow(code, cause)))
 }

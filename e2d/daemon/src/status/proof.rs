@@ -1,0 +1,22 @@
+//! The last proof of the backups, which the released status has no field for.
+
+use e2d_core::observe::World;
+use e2d_core::protocol::branches;
+
+pub(crate) use messages::Proof;
+
+#[expect(clippy::pedantic, unreachable_pub, reason = "generated from proto/proofs.proto, documented there")]
+pub(crate) mod messages {
+    tonic::include_proto!("e2d.proofs.v1");
+}
+
+impl Proof {
+    pub(crate) fn of(world: &World) -> Option<Self> {
+        let proof = branches::proof(world).filter(|_| !branches::is_unproved(world))?;
+        Some(Self {
+            revision: proof.value.0,
+            age_seconds: world.now.since(proof.at).as_secs(),
+            quorum_revision: branches::quorum_revision(world).map(|revision| revision.0),
+        })
+    }
+}
