@@ -75,9 +75,11 @@ pub(crate) fn audit(sim: &mut Sim, h: usize) {
 
     let local_now = process.world.now;
     let is_urgent = |at: Moment| duty.snapshot_at.max(duty.compared_at) >= Some(at);
-    let interval = if branches::proof(&process.world).is_some() { AUDIT_INTERVAL } else { UNPROVED_AUDIT_INTERVAL };
+    let is_proved = branches::proof(&process.world).is_some();
+    let interval = if is_proved { AUDIT_INTERVAL } else { UNPROVED_AUDIT_INTERVAL };
     let is_due = process.audited_at.is_none_or(|at| local_now.since(at) >= interval || is_urgent(at));
-    if !is_due || !host.access.is_available() || sim.setup.mutant == Some(Mutant::BackupsNeverAudited) {
+    let trusts_proof = is_proved && sim.setup.mutant == Some(Mutant::BackupsNeverAudited);
+    if !is_due || !host.access.is_available() || trusts_proof {
         return;
     }
 
