@@ -30,7 +30,7 @@ mod smoke {
 
     #[test]
     fn green_means_restorable_after_a_rollback_and_a_site_failover() -> Result<()> {
-        run(Layout { size: 1, has_names: false }, &[Fault::Rollback, Fault::SiteFailover], 1, 2)
+        run(Layout { size: 1, has_names: false }, &[Fault::Rollback, Fault::SiteFailover], 4, 2)
     }
 }
 

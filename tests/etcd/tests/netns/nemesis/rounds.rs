@@ -134,9 +134,11 @@ impl Nemesis {
         // Without the store, etcd can reach the backups' revision before e2d has seen them.
         self.site.crash()?;
         self.site.load_image(&self.image())?;
-        self.site.connect_store(self.rng.random())?;
+        self.site.connect_store(self.rng.random_bool(0.7))?;
         self.site.start()?;
 
+        let idle_time = self.seconds(0, 6);
+        watch(&[&self.site], idle_time)?;
         if self.rng.random_bool(0.8) {
             job.run(&self.site, "repeated")?;
         }
