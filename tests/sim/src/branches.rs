@@ -132,7 +132,7 @@ pub(crate) fn finish(sim: &mut Sim, h: usize, StepResult { running, outcome }: S
         (_, Ok(StepOutcome::Compared(comparison))) if is_same_etcd => world.on_backups_compared(comparison, started_at),
         (Step::BeginBranch(new), Ok(StepOutcome::BranchBegun(record))) => {
             world.on_branch_begun(&new.branch, record);
-            outdates_listing = new.branch.is_fork();
+            outdates_listing = true;
         }
         (Step::BeginBranch(_), Err(error)) => world.on_branch_refused(error),
         (_, outcome) => world.on_step_done(outcome.map(drop)),

@@ -53,6 +53,8 @@ pub enum Wait {
     CopyCheck,
     /// The copy check has decided for another cluster, whose branch is live.
     OtherHistoryLive { live: Option<BranchId> },
+    /// This node stands in for a leader that gossip cannot reach, but does not know the live branch to be its cluster's.
+    LeadersBranch,
     /// The local member may be corrupt, so the other members have to confirm its data at this revision.
     QuorumHash { revision: Revision },
     /// The step has failed with this error, and is retried.
@@ -69,6 +71,9 @@ impl fmt::Display for Wait {
             Self::OtherHistoryLive { live } => {
                 let branch = live.map(|live| format!(" (branch {live})")).unwrap_or_default();
                 write!(f, "another cluster with copies of these disks writes the backups{branch}; this one has none")
+            }
+            Self::LeadersBranch => {
+                f.write_str("only the leader's e2d can continue the backups, and gossip cannot reach it")
             }
             Self::QuorumHash { revision } => {
                 write!(f, "waiting for the other members to confirm this member's data at revision {revision}")

@@ -100,7 +100,7 @@ pub(crate) struct Branching {
     pub(crate) record: Option<Seen<StoredBranches>>,
     /// The comparison with the running etcd and the live branch, and when it ended.
     pub(crate) comparison: Option<Seen<BackupComparison>>,
-    /// Whether the last poll of the store is from before this process began its branch.
+    /// Whether the last poll of the store is from before this process left another history.
     pub(crate) awaits_listing: bool,
     /// The revision at which the deltas of a diverged branch start, if this process began it.
     pub(crate) diverged_at: Option<Revision>,

@@ -8,6 +8,7 @@ mod ingest;
 
 use crate::base::id::{Nonce, Revision};
 use crate::base::time::Moment;
+use crate::decision::safety;
 use crate::decision::step::NewBranch;
 use crate::observe::{BackupComparison, Branching, Finding, Gate, Seen, StoredBranches, World};
 use crate::protocol::copies;
@@ -136,6 +137,11 @@ fn has_snapshot(view: &crate::observe::StoreView, membership: &Membership) -> bo
     view.verified_snapshots(membership).next().is_some()
 }
 
+/// Returns whether this node writes the backups only because gossip has lost the leader's e2d, which may still run.
+pub(crate) fn stands_in_for_leader(world: &World) -> bool {
+    safety::unsupervised_leader(world).is_some()
+}
+
 /// Returns whether the leader's node writes backups without checksums and branches.
 fn has_older_leader(world: &World) -> bool {
     let mut leaders = world.peer_states().filter(|(_, peer)| peer.progress.is_some_and(|progress| progress.leads));
@@ -167,7 +173,7 @@ pub(crate) fn delays_stop(world: &World) -> bool {
     let is_failing = state.failure.is_some() || copies::check_error(world).is_some();
     let is_decided = may_write(world) || copies::is_outranked(world);
     let has_work = !is_live(world) || state.comparison.is_some();
-    has_time && duty(world).is_some() && has_work && !is_decided && !is_failing
+    has_time && duty(world).is_some() && !stands_in_for_leader(world) && has_work && !is_decided && !is_failing
 }
 
 /// Describes the branch that follows a comparison. `snapshots` has the revisions of the live history's snapshots.
@@ -181,13 +187,16 @@ pub(crate) fn next_branch(
     let live = live_in(world, record);
     let superseded = own(world).filter(|own| live.is_some_and(|live| live.id > *own));
 
-    // A copy that has written nothing matches too, but this cluster's backups since its takeover are not in its history.
-    let is_idle_copy = live.is_some_and(|live| live.parent == superseded && finding.revision() <= live.from);
-    let continues_live = matches!(finding, Finding::Equal(_)) && !is_idle_copy;
+    // The later branch is an idle copy's, or another member's that gossip could not reach.
+    let has_same_keys = matches!(finding, Finding::Equal(_) | Finding::Empty);
+    let has_no_writes = live.is_some_and(|live| live.parent == superseded && finding.revision() <= live.from);
 
     let live = live.map(|live| live.id);
-    let (origin, parent, from, reached) = if superseded.is_some() && !continues_live {
+    let (origin, parent, from, reached) = if superseded.is_some() && !has_same_keys {
         (Origin::Reclaimed, superseded, *etcd, *etcd)
+    } else if superseded.is_some() && has_no_writes {
+        // Skipping it discards no write. A copy's snapshot would make this cluster's disks look rolled back.
+        (Origin::Continued, superseded, *etcd, Revision(0))
     } else if finding.is_contradiction() {
         // The histories may have parted anywhere before this. Their checksums keep earlier backups from being joined.
         let parted_by = finding.revision().min(*etcd);

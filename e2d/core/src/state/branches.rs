@@ -51,7 +51,7 @@ impl fmt::Display for BranchId {
 #[serde(rename_all = "lowercase")]
 #[non_exhaustive]
 pub enum Origin {
-    /// Nothing in the live history contradicted etcd.
+    /// Nothing in the live history contradicted etcd. The parent may precede branches that have no writes of their own.
     Continued,
     /// The backups after `from` were not etcd's history, as after a rollback.
     Diverged,
@@ -222,10 +222,12 @@ impl Branches {
         let is_same_epoch =
             [previous, next].iter().all(|other| (other.epoch, other.cluster) == (branch.epoch, branch.cluster));
 
-        // A reclaimed branch skips those after its parent, so their numbers must stay apart.
-        let mut reclaimed = self.list.iter().filter(|other| other.origin == Origin::Reclaimed);
-        let is_skipped = reclaimed.any(|other| other.parent < Some(branch.id) && branch.id < other.id);
-        is_same_epoch && !branch.is_fork() && !next.is_fork() && !is_skipped
+        // Some branches skip those after their parent, so the numbers of those must stay apart.
+        let skips = |other: &Branch, skipped: &Branch| {
+            other.parent.is_some_and(|parent| parent < skipped.id) && skipped.id < other.id
+        };
+        let is_skipped = self.list.iter().any(|other| skips(other, branch));
+        is_same_epoch && !branch.is_fork() && !next.is_fork() && !is_skipped && !skips(branch, previous)
     }
 
     fn of_epoch(&self, epoch: Epoch, cluster: ClusterId) -> impl DoubleEndedIterator<Item = &Branch> {
@@ -357,7 +359,12 @@ mod tests {
 
     #[test]
     fn a_crash_loop_neither_grows_the_record_nor_revives_a_discarded_history() {
-        let mut branches = vec![(0, 0, Continued), (1, 10, Continued), (2, 11, Continued), (1, 15, Reclaimed)];
+        check_crash_loop(Reclaimed);
+        check_crash_loop(Continued);
+    }
+
+    fn check_crash_loop(origin: Origin) {
+        let mut branches = vec![(0, 0, Continued), (1, 10, Continued), (2, 11, Continued), (1, 15, origin)];
         branches.extend((4..1000).map(|parent| (parent, 50, Continued)));
 
         let record = record(&branches);

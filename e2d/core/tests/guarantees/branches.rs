@@ -1,13 +1,13 @@
 //! S32: which branch a writer begins after it has compared etcd with the backups, and when those count as proved.
 
 use crate::worlds::{addr, leader, live_lineage, node, see_store, snapshot};
-use e2d_core::base::id::Revision;
+use e2d_core::base::id::{Nonce, Revision};
 use e2d_core::decision::action::Action;
 use e2d_core::decision::step::{NewBranch, Step, Wait};
 use e2d_core::observe::{BackupComparison, EpochEnd, Finding, LivenessRecord, Proof, StoredBranches, World};
 use e2d_core::plan::{deltas, schedule};
 use e2d_core::protocol::{branches, liveness};
-use e2d_core::state::branches::Origin;
+use e2d_core::state::branches::{Branches, Origin};
 use e2d_core::state::lineage::{FORKED_FORMAT, Lineage};
 
 const SNAPSHOT: i64 = 50;
@@ -47,7 +47,7 @@ fn new_branch(world: &World) -> NewBranch {
 fn writing() -> World {
     let mut world = compared(&live_lineage(1), Finding::Equal(Revision(70)));
     let NewBranch { branch, record, .. } = new_branch(&world);
-    let record = record.with_branch(branch, e2d_core::base::id::Nonce(1));
+    let record = record.with_branch(branch, Nonce(1));
     world.on_branch_begun(&branch, StoredBranches::new(record, None));
     world
 }
@@ -87,6 +87,41 @@ fn other_backups_are_displaced_after_the_copy_check_and_the_format_guard() {
         let branch = new_branch(&world).branch;
         assert_eq!((branch.origin, branch.from), (Origin::Diverged, Revision(SNAPSHOT)), "{finding:?}");
     }
+}
+
+#[test]
+fn a_later_branch_is_skipped_and_counts_as_a_fork_only_if_it_has_other_keys() {
+    for (finding, origin) in
+        [(Finding::Equal(Revision(70)), Origin::Continued), (Finding::Differs(ETCD), Origin::Reclaimed)]
+    {
+        let lineage = Lineage { format: FORKED_FORMAT, ..live_lineage(1) };
+        let mut world = writing();
+        see_store(&mut world, Some(&lineage), vec![snapshot(&lineage, SNAPSHOT, node(1), true)]);
+
+        let own = new_branch(&compared(&lineage, Finding::Equal(Revision(70)))).branch;
+        let mut later = own;
+        (later.id, later.parent) = (own.id.next(), Some(own.id));
+        let record = Branches::default().with_branch(own, Nonce(1)).with_branch(later, Nonce(2));
+        world.on_backups_compared(
+            BackupComparison::new(StoredBranches::new(record, None), finding, ETCD, None),
+            world.now,
+        );
+        pass_copy_check(&mut world);
+
+        let branch = new_branch(&world).branch;
+        assert_eq!((branch.origin, branch.parent), (origin, Some(own.id)), "{finding:?}");
+    }
+}
+
+#[test]
+fn a_follower_that_cannot_reach_the_leaders_e2d_begins_no_branch() {
+    let lineage = live_lineage(3);
+    let mut world = crate::backups::follower_of_unsupervised_leader(9);
+    see_store(&mut world, Some(&lineage), vec![snapshot(&lineage, SNAPSHOT, node(1), true)]);
+    world.enable_branches();
+
+    assert_eq!(schedule(&world).step, None);
+    assert_eq!(schedule(&world).waits, [Wait::LeadersBranch]);
 }
 
 #[test]

@@ -11,7 +11,7 @@ use crate::store::LATEST;
 use e2d_core::base::id::{ClusterId, Revision};
 use e2d_core::base::time::Moment;
 use e2d_core::protocol::{audit, branches, shutdown};
-use e2d_core::state::branches::{Branch, BranchId};
+use e2d_core::state::branches::{Branch, BranchId, Origin};
 use e2d_core::state::lineage::LineageState;
 use std::time::Duration;
 
@@ -145,7 +145,7 @@ pub(crate) fn on_snapshot(sim: &mut Sim, h: usize, branch: Option<BranchId>, rev
 /// Checks that only a copy or a rollback makes e2d set backups aside.
 pub(crate) fn on_branch_begun(sim: &mut Sim, h: usize, branch: &Branch) {
     let has_lost_history = sim.ledger.copied.contains(&branch.cluster);
-    if branch.origin == e2d_core::state::branches::Origin::Diverged && !has_lost_history {
+    if branch.origin == Origin::Diverged && !has_lost_history {
         sim.breach("S32", &format!("host{h} discards the backups after revision {}, which are etcd's", branch.from));
     }
 }

@@ -78,10 +78,10 @@ pub fn on_graceful_stop(sim: &mut Sim, h: usize) {
         return;
     }
 
-    // A copy warns that the backups are of another history.
+    // A copy is fenced, or warns that the backups are of another history.
     let branching = host.process.as_ref().map(|process| &process.branching);
     let has_warned = branching.is_some_and(|state| state.final_destination.is_none() || state.contradicts_deltas);
-    if has_warned && sim.ledger.copied.contains(&disk.cluster) {
+    if (has_warned || host.is_fenced_copy()) && sim.ledger.copied.contains(&disk.cluster) {
         return;
     }
 

@@ -1,6 +1,6 @@
 //! Applies the observations about branches and proofs, and the results of their steps, to the `World`.
 
-use super::{is_live, live, live_in, state, unconfirmed_revision};
+use super::{is_live, live, live_in, own as own_branch, state, unconfirmed_revision};
 use crate::base::id::Revision;
 use crate::base::time::Moment;
 use crate::observe::{BackupComparison, Branching, Failure, Finding, Proof, Seen, StoredBranches, World};
@@ -33,10 +33,14 @@ impl World {
         let gossiped_branch = peers().filter_map(|details| details.branch).max();
         let writers_verdict = peers().filter_map(|details| details.are_backups_proved).min();
 
+        let has_new_branch = gossiped_branch > own_branch(self);
+        if has_new_branch && own_branch(self).is_some() {
+            self.forget_backups();
+        }
+
         let is_writer = backup::is_writer(self);
         let is_confirmed = unconfirmed_revision(self).is_none();
         let Some(state) = self.branching_mut() else { return false };
-        let has_new_branch = gossiped_branch > state.own;
         if has_new_branch {
             state.own = gossiped_branch;
             state.comparison = None;
@@ -102,12 +106,10 @@ impl World {
         }
         let diverged_at = (branch.origin == Origin::Diverged).then_some(branch.reached);
 
-        // What this process knew of the backups was about the history that it has left.
-        if branch.is_fork() {
-            self.archived = None;
-            self.upkeep.recorded = None;
+        let was_superseded = own_branch(self).is_some_and(|own| Some(own) != branch.parent);
+        if branch.is_fork() || was_superseded {
+            self.forget_backups();
             self.record_begins = diverged_at;
-            self.extension_mut().backup_loss = None;
         }
 
         let now = self.now;
@@ -120,9 +122,19 @@ impl World {
         }
         state.own = Some(branch.id);
         state.record = Some(Seen { value: record, at: now });
-        state.awaits_listing = branch.is_fork();
         state.diverged_at = diverged_at;
         state.failure = None;
+    }
+
+    /// What this process knows of the backups is about a history that it has left, until the next poll of the store.
+    fn forget_backups(&mut self) {
+        self.archived = None;
+        self.upkeep.recorded = None;
+        self.extension_mut().backup_loss = None;
+
+        if let Some(state) = self.branching_mut() {
+            state.awaits_listing = true;
+        }
     }
 
     /// Records the end of a step that has no result of its own, or the error of any step.

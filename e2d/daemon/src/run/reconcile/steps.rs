@@ -62,9 +62,9 @@ impl Reconciler {
             }
             (Step::BeginBranch(new), Ok(StepOutcome::BranchBegun(record))) => {
                 self.world.on_branch_begun(&new.branch, record);
+                self.store_polling.invalidate();
                 if new.branch.is_fork() {
                     report_fork(new);
-                    self.store_polling.invalidate();
                 }
             }
             (Step::BeginBranch(_), Err(error)) => self.world.on_branch_refused(error),
