@@ -10,7 +10,7 @@ use crate::base::id::{Nonce, Revision};
 use crate::base::time::Moment;
 use crate::decision::safety;
 use crate::decision::step::NewBranch;
-use crate::observe::{BackupComparison, Branching, Finding, Gate, Seen, StoredBranches, World};
+use crate::observe::{BackupComparison, Branching, Failure, Finding, Gate, Seen, StoredBranches, World};
 use crate::protocol::copies;
 use crate::protocol::query::{backup, health};
 use crate::state::branches::{Branch, BranchId, Origin};
@@ -22,6 +22,8 @@ use std::time::Duration;
 const QUORUM_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long a graceful stop waits for a branch: the copy check's timeout, and a few polls.
 const MAX_STOP_DELAY: Duration = Duration::from_secs(25);
+/// Consecutive failures of a step after which the backups count as unproved.
+const PERSISTENT_FAILURES: u32 = 3;
 
 pub(crate) fn state(world: &World) -> Option<&Branching> {
     world.extension().branching.as_ref()
@@ -67,6 +69,13 @@ pub(crate) fn may_write(world: &World) -> bool {
 
     let continues_backups = state.comparison.as_ref().is_some_and(|seen| !seen.value.finding.is_contradiction());
     is_live(world) && continues_backups && !state.awaits_listing
+}
+
+/// Returns the failure of the step that keeps the writer from taking snapshots, once it has recurred.
+#[must_use]
+pub fn persistent_failure(world: &World) -> Option<&Failure> {
+    let failure = state(world)?.failure.as_ref().filter(|failure| failure.count >= PERSISTENT_FAILURES)?;
+    (duty(world).is_some() && !may_write(world)).then_some(failure)
 }
 
 /// Returns whether the writer's next branch depends on the copy check.

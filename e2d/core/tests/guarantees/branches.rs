@@ -125,6 +125,20 @@ fn a_follower_that_cannot_reach_the_leaders_e2d_begins_no_branch() {
 }
 
 #[test]
+fn a_branch_that_cannot_be_written_is_reported_although_each_comparison_succeeds() {
+    let mut world = started(&live_lineage(1));
+
+    for _ in 0..3 {
+        let comparison = BackupComparison::new(StoredBranches::default(), Finding::Equal(ETCD), ETCD, None);
+        world.on_backups_compared(comparison, world.now);
+        world.on_branch_refused("read-only".into());
+    }
+
+    assert_eq!(branches::persistent_failure(&world).map(|failure| failure.count), Some(3));
+    assert_eq!(schedule(&world).waits, [Wait::Backoff { message: "read-only".into() }]);
+}
+
+#[test]
 fn only_an_audit_that_holds_proves_the_backups() {
     let cases = [
         (Proof::Holds(ETCD), false),

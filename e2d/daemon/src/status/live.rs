@@ -15,6 +15,7 @@ use crate::proto::{
 use camino::Utf8Path;
 use e2d_core::base::code::Code;
 use e2d_core::base::id::MemberId;
+use e2d_core::decision::action::Kind;
 use e2d_core::decision::reason::Reason;
 use e2d_core::decision::report::Report;
 use e2d_core::decision::safety;
@@ -22,6 +23,7 @@ use e2d_core::decision::step::Wait;
 use e2d_core::observe::{Gate, World};
 use e2d_core::operator;
 use e2d_core::plan::{Verdict, deltas};
+use e2d_core::protocol::branches;
 use e2d_core::protocol::{audit, cloud, lifecycle, recovery, upgrade};
 use e2d_core::state::node_state::EtcdState;
 use jiff::Timestamp;
@@ -231,7 +233,16 @@ fn failures(world: &World, report: &Report) -> Vec<Failure> {
             _ => false,
         }),
     });
-    failures.collect()
+
+    // No snapshot can be taken without a branch.
+    let of_branch = branches::persistent_failure(world).map(|failure| Failure {
+        act: format!("{:?}", Kind::Archive),
+        count: failure.count,
+        message: failure.message.clone(),
+        reason: Kind::Archive.code().to_string(),
+        retrying: true,
+    });
+    failures.chain(of_branch).collect()
 }
 
 /// Lists etcd's alarms, if it has responded recently.

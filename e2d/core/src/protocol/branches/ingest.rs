@@ -1,14 +1,11 @@
 //! Applies the observations about branches and proofs, and the results of their steps, to the `World`.
 
-use super::{is_live, live, live_in, own as own_branch, state, unconfirmed_revision};
+use super::{PERSISTENT_FAILURES, is_live, live, live_in, own as own_branch, state, unconfirmed_revision};
 use crate::base::id::Revision;
 use crate::base::time::Moment;
 use crate::observe::{BackupComparison, Branching, Failure, Finding, Proof, Seen, StoredBranches, World};
 use crate::protocol::query::backup;
 use crate::state::branches::{Branch, Origin};
-
-/// Consecutive failures of a step after which the backups count as unproved.
-const PERSISTENT_FAILURES: u32 = 3;
 
 impl World {
     /// Declares that the driver applies the steps of [`schedule`](crate::plan::schedule). Backups then wait for them.
@@ -88,15 +85,19 @@ impl World {
         // A follower that saw the backups of a discarded history shrink expects a snapshot beyond etcd's revision.
         self.record_begins = self.record_begins.min(Some(comparison.etcd));
 
-        let now = self.now;
+        let (now, has_branch) = (self.now, is_live(self));
         let Some(state) = self.branching_mut().filter(|_| !is_outdated) else { return };
         if comparison.finding.is_contradiction() {
             state.refute();
         } else if comparison.finding == Finding::Empty {
             state.is_proved.get_or_insert(true);
         }
+
+        // A branch that cannot be written must keep its backoff, because each attempt scans etcd again.
+        if has_branch && !comparison.finding.is_contradiction() {
+            state.failure = None;
+        }
         state.comparison = Some(Seen { value: comparison, at: now });
-        state.failure = None;
     }
 
     /// Records that this process has added a branch to the record. Discard the polls of the store that are in flight.
