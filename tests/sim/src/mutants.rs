@@ -120,7 +120,7 @@ pub enum Mutant {
     StoreIgnoredAfterStart,
     /// Terminating members neither announce their notice nor take turns.
     TerminationSkipsTurns,
-    /// Backups that were proved once count as restorable for good.
+    /// Backups that were proved once are never audited again.
     BackupsNeverAudited,
     /// A restore ends at a gap in the deltas without asking.
     RestoreIgnoresGap,

@@ -21,7 +21,7 @@ pub(super) enum Fault {
     /// The site loses the store, a copy takes over, and the site gets the store back.
     SiteFailover,
     CrashLoop,
-    /// The cluster crashes, and the store then fails again and again.
+    /// The cluster crashes, and the store then fails repeatedly.
     FlakyStore,
     /// Some members run the first release for a while.
     OlderRelease,
