@@ -14,6 +14,7 @@ pub mod lifecycle;
 pub mod liveness;
 pub mod names;
 pub mod peer_port;
+pub mod pool;
 mod port_gate;
 pub mod prefetch;
 pub(crate) mod query;

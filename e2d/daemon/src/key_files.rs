@@ -272,16 +272,11 @@ pub(crate) fn expiry(kind: &str, path: &Utf8Path, Validity { not_before, not_aft
     }
 }
 
-/// Derives the gossip keys from the configured secrets and pool. Without a secret, they derive from a well-known one.
+/// Derives the gossip keys from the configured secrets, or else from a well-known one. They are in no pool yet.
 pub(crate) fn keyring(network: &Network) -> Result<Keyring, Box<dyn Error + Send + Sync>> {
-    let keyring = match network.gossip_keys() {
-        Some(sources) => secret_keyring(sources)?,
-        None => Keyring::insecure()?,
-    };
-
-    match network.gossip_pool() {
-        Some(label) => Ok(keyring.in_pool(label)?),
-        None => Ok(keyring),
+    match network.gossip_keys() {
+        Some(sources) => secret_keyring(sources),
+        None => Ok(Keyring::insecure()?),
     }
 }
 

@@ -16,6 +16,7 @@ mod machine;
 mod name;
 mod observe;
 mod owner;
+mod pool;
 mod reconcile;
 mod renewal;
 mod signals;

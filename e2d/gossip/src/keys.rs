@@ -55,6 +55,7 @@ pub enum KeyMatch {
     Other,
 }
 
+#[derive(Clone)]
 struct Key {
     id: KeyId,
     /// The pseudorandom key from which each sending process derives its own packet key.
@@ -62,7 +63,7 @@ struct Key {
     owner: hmac::Key,
 }
 
-/// One or two keys: the first encrypts, and both decrypt. Cheap to clone. `Input::Keys` replaces it in a running
+/// Usually one or two keys: the first encrypts, and all decrypt. Cheap to clone. `Input::Keys` replaces it in a running
 /// engine.
 ///
 /// A rotation without disruption takes three rounds over all nodes: (old, new), (new, old), (new).
@@ -89,6 +90,12 @@ impl Keyring {
     pub fn in_pool(&self, label: &str) -> Result<Self, KeyError> {
         let keys = self.keys.iter().map(|key| key.in_pool(label));
         Ok(Self { keys: keys.collect::<Result<_, _>>()?, is_public: self.is_public })
+    }
+
+    /// Returns the keyring that encrypts like this one, and also decrypts what `other` does.
+    #[must_use]
+    pub fn also_reading(&self, other: &Self) -> Self {
+        Self { keys: self.keys.iter().chain(other.keys.iter()).cloned().collect(), is_public: self.is_public }
     }
 
     #[must_use]

@@ -69,6 +69,10 @@ pub struct NodeDetails {
     pub branch: Option<BranchId>,
     /// Whether the backups are proved to be etcd's. Only the node that writes them sets this.
     pub are_backups_proved: Option<bool>,
+    /// The gossip pool that the node is configured with, even if it does not use that yet.
+    pub pool: Option<Fingerprint>,
+    /// Whether the node still reads packets without that pool.
+    pub awaits_pool: bool,
 }
 
 impl NodeDetails {

@@ -185,13 +185,13 @@ impl Context {
         Moment::default() + self.epoch.elapsed()
     }
 
-    /// Returns the keys that encrypt gossip and authenticate the lineage object.
+    /// Returns the keys that authenticate the lineage object, and from which those of the gossip pool derive.
     pub(crate) fn keyring(&self) -> Keyring {
         self.keyring.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Reloads certificates and gossip keys, keeping the previous ones on error. Returns the gossip keys.
-    pub(crate) fn reload(&self) -> Keyring {
+    /// Reloads certificates and gossip keys, keeping the previous ones on error.
+    pub(crate) fn reload(&self) {
         if let Some(certificates) = &self.certificates {
             certificates.reload();
         }
@@ -206,7 +206,6 @@ impl Context {
                 );
             }
         }
-        self.keyring()
     }
 
     /// Returns advice for the operator if the adopted etcd runs with an outdated configuration.

@@ -5,6 +5,7 @@
 
 use super::context::Context;
 use super::event::Event;
+use super::pool::Pool;
 use crate::admin::{AdminService, Responder};
 use crate::code::Code;
 use crate::config::address::{Seed, SeedHost};
@@ -49,6 +50,7 @@ pub(super) struct GossipHandle {
     tasks: TaskTracker,
     service: AdminService,
     session: Option<Session>,
+    pool: Pool,
     last_startup_check: Option<(u64, tokio::time::Instant)>,
 }
 
@@ -66,19 +68,23 @@ impl GossipHandle {
         tasks: TaskTracker,
         service: AdminService,
     ) -> Self {
-        Self { context, events, tasks, service, session: None, last_startup_check: None }
+        let pool = Pool::open(&context);
+        Self { context, events, tasks, service, session: None, pool, last_startup_check: None }
     }
 
     /// Starts a session for the current node ID if there is none. Returns the boot ID of a new session.
-    pub(super) async fn ensure_session(&mut self, world: &World) -> Result<Option<BootId>, StartError> {
+    pub(super) async fn ensure_session(&mut self, world: &mut World) -> Result<Option<BootId>, StartError> {
         let Some(node) = world.node() else { return Ok(None) };
+        if self.pool.update(world) {
+            self.rekey().await;
+        }
         if self.session.as_ref().is_some_and(|session| session.node == node) {
             return Ok(None);
         }
         self.leave().await;
         let boot = BootId(rand::random::<u64>().max(1));
         let listen = self.context.config.network.gossip();
-        let engine = Settings { node, boot, addr: listen, keys: self.context.keyring(), timing: Timing::default() };
+        let engine = Settings { node, boot, addr: listen, keys: self.keys(), timing: Timing::default() };
         let settings = TransportSettings { engine, listen, epoch: self.context.epoch() };
         let (gossip, incoming) = Gossip::start(settings).await?;
         self.tasks.spawn(forward_views(gossip.view(), self.events.clone()));
@@ -91,11 +97,20 @@ impl GossipHandle {
         Ok(Some(boot))
     }
 
-    /// Switches to new gossip keys.
-    pub(super) async fn rekey(&self, keys: Keyring) {
+    /// Switches to the current gossip keys.
+    pub(super) async fn rekey(&self) {
         if let Some(session) = &self.session {
-            session.gossip.set_keys(keys).await;
+            session.gossip.set_keys(self.keys()).await;
         }
+    }
+
+    #[expect(clippy::expect_used, reason = "HKDF fails only for outputs that are longer than these keys")]
+    fn keys(&self) -> Keyring {
+        self.pool.keys(self.context.keyring()).expect("the pool's keys derive from any keyring")
+    }
+
+    pub(super) fn pool_advice(&self) -> Option<String> {
+        self.pool.advice()
     }
 
     /// Announces that this node is leaving, and ends the session.

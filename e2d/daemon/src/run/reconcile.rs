@@ -236,7 +236,7 @@ impl Reconciler {
             self.answer_startup_checks().await;
             self.update_hold().await;
             self.compare_hashes();
-            match self.gossip.ensure_session(&self.world).await {
+            match self.gossip.ensure_session(&mut self.world).await {
                 // A new gossip session has started, under a new boot ID.
                 Ok(Some(boot)) => self.world.me.boot = boot,
                 Ok(None) => {}
@@ -335,8 +335,8 @@ impl Reconciler {
     async fn reload(&mut self) {
         let context = self.context.clone();
         match tokio::task::spawn_blocking(move || context.reload()).await {
-            Ok(keys) => {
-                self.gossip.rekey(keys).await;
+            Ok(()) => {
+                self.gossip.rekey().await;
                 // The lineage object may now be signed with the previous key.
                 self.store_polling.requested += 1;
             }

@@ -2,7 +2,7 @@
 
 use crate::log_gate;
 use anyhow::{Result, ensure};
-use e2d_testkit::{run_command, wait_for};
+use e2d_testkit::{run_command, wait_for, wait_for_text};
 use e2d_tests_etcd::{Cluster, Setup, WAIT_TIMEOUT, key_file};
 use std::collections::BTreeSet;
 use std::process::Command;
@@ -194,4 +194,36 @@ fn another_clusters_node_at_a_members_address_does_not_displace_it() -> Result<(
     cluster.wait_for_reason(1, "NodeOfOtherCluster")?;
     assert_members_stay(&cluster, &members, Duration::from_secs(10))?;
     cluster.finish(&log_gate().allow("BackupSettingsDiffer", "the other cluster has its own settings"))
+}
+
+#[test]
+fn a_pool_is_added_by_a_rolling_restart() -> Result<()> {
+    let (mut cluster, members) = Setup::new("add_pool", 3).health_check_timeout("1h").bootstrap()?;
+
+    for n in cluster.all() {
+        restart_with(&mut cluster, n, &["--gossip-pool=shop"])?;
+        cluster.wait_same_members(&members, "after a restart with the pool")?;
+        if n == 1 {
+            let status = cluster.status_text(1, &[])?;
+            ensure!(status.contains("--gossip-pool takes effect once all members"), "{status}");
+        }
+    }
+    for n in cluster.all() {
+        wait_for_text(WAIT_TIMEOUT, "switched to the gossip pool", || cluster.log(n))?;
+    }
+
+    // The pool now keeps a node without it out, and that node says why.
+    restart_with(&mut cluster, 3, &[])?;
+    wait_for_text(WAIT_TIMEOUT, "other nodes gossip with another key or pool", || cluster.status_text(3, &[]))?;
+
+    restart_with(&mut cluster, 3, &["--gossip-pool=shop"])?;
+    cluster.wait_same_members(&members, "after the pool was put back")?;
+    cluster.finish(&log_gate())
+}
+
+fn restart_with(cluster: &mut Cluster, n: u8, flags: &[&str]) -> Result<()> {
+    cluster.e2d(n)?.terminate()?;
+    cluster.wait_for_exit(n)?;
+    cluster.set_flags(n, flags);
+    cluster.start(n)
 }

@@ -23,6 +23,7 @@ pub(super) fn at_startup(context: &Context) -> NodeDetails {
     let mut details = NodeDetails::default();
     details.advertises_name = context.config.network.name().is_some();
     details.kernel_boot = machine::kernel_boot(&context.me.machine).filter(|_| !details.advertises_name);
+    details.pool = context.config.network.gossip_pool().map(Fingerprint::of);
     details.store_url = context.store.as_ref().map(|store| Fingerprint::of(&store.describe()));
     details.backup_settings = BACKUP_SETTINGS.iter().map(|(_, value)| Fingerprint::of(&value(context))).collect();
 

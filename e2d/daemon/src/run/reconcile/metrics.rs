@@ -10,10 +10,10 @@ use e2d_core::base::code::Code as CoreCode;
 use e2d_core::base::time::Moment;
 use e2d_core::decision::action::{Action, Kind};
 use e2d_core::decision::reason::Reason;
-use e2d_core::decision::report::Report;
+use e2d_core::decision::report::{Line, Report};
 use e2d_core::observe::{Failure, Policy, Process};
 use e2d_core::plan::{Verdict, resync};
-use e2d_gossip::{State, View};
+use e2d_gossip::{Rejection, State, View};
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::watch;
@@ -164,6 +164,17 @@ impl Reconciler {
         messages
     }
 
+    /// Explains a startup check that nobody answers, if the other nodes have another key or pool.
+    fn unreadable_gossip(&self, report: &Report) -> Option<String> {
+        let is_unanswered = |line: &Line| matches!(line.verdict, Verdict::Wait(Reason::AnswersMissing { .. }));
+        let rejected = self.metrics.numbers.gossip.as_ref()?.rejected(Rejection::UnknownKey);
+
+        let advice = "other nodes gossip with another key or pool, so restart no further node; start this one with its \
+                      previous settings, and then change them on all nodes with `systemctl reload e2d`, or while all \
+                      are stopped";
+        (rejected > 0 && self.world.peers.is_empty() && report.lines.iter().any(is_unanswered)).then(|| advice.into())
+    }
+
     /// Publishes the current status to the admin API and the metrics endpoint, with advice for the operator. Also
     /// records in the gossiped node details whether etcd is down because of a full disk.
     pub(super) fn publish(&mut self, report: &Report) {
@@ -181,6 +192,8 @@ impl Reconciler {
             advice.extend(context.restore_unavailable.clone());
         }
         advice.extend(context.degraded.messages(Code::LifecycleRuleDangerous));
+        advice.extend(self.gossip.pool_advice());
+        advice.extend(self.unreadable_gossip(report));
         // An unreadable replica blocks a bootstrap, so this error matters only until a cluster exists.
         if self.world.lineage().is_none() {
             advice.extend(self.backups.replica_error.clone());
