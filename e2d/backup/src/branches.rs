@@ -54,10 +54,20 @@ pub async fn begin(store: &dyn Store, new: &NewBranch) -> Result<StoredBranches,
 
 /// Records that a branch's backups have reached a revision, so that a restore notices if the last ones are lost.
 pub async fn record_reached(store: &dyn Store, branch: BranchId, revision: Revision) -> Result<(), StoreError> {
+    update(store, |record| record.with_reached(branch, revision, Nonce(rand::random()))).await
+}
+
+/// Records that a branch's own backups are deleted, so that retention no longer keeps their base.
+pub async fn record_deleted(store: &dyn Store, branch: BranchId) -> Result<(), StoreError> {
+    update(store, |record| record.with_deleted(branch, Nonce(rand::random()))).await
+}
+
+/// Applies a change to the record, unless `change` returns `None`.
+async fn update(store: &dyn Store, change: impl Fn(&Branches) -> Option<Branches>) -> Result<(), StoreError> {
     let mut retries = 0;
     loop {
         let stored = read(store).await?;
-        let Some(next) = stored.branches.with_reached(branch, revision, Nonce(rand::random())) else { return Ok(()) };
+        let Some(next) = change(&stored.branches) else { return Ok(()) };
 
         match write(store, &next, stored.version.as_ref()).await {
             Err(error) if error.disposition() == Disposition::LookAgain && retries < RETRIES => retries += 1,

@@ -4,35 +4,11 @@
 //! read, nor on compactions or the boundaries of deltas. It detects accidents, not forgery. See
 //! `docs/design/adr/0035-checksums-and-branches.md`.
 
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
-use std::fmt;
+pub use e2d_core::state::checksum::Checksum;
 use twox_hash::{XxHash3_64, XxHash3_128};
 
 /// Keeps the sorted lists short enough to insert into: 2,500 entries each with ten million keys.
 const SHARDS: usize = 4096;
-
-/// The checksum of all keys at a revision, with their values, revisions, versions and lease IDs.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct Checksum(pub(crate) u64);
-
-impl fmt::Display for Checksum {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{:016x}", self.0)
-    }
-}
-
-impl Serialize for Checksum {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        serializer.collect_str(self)
-    }
-}
-
-impl<'de> Deserialize<'de> for Checksum {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let text = String::deserialize(deserializer)?;
-        u64::from_str_radix(&text, 16).map(Self).map_err(serde::de::Error::custom)
-    }
-}
 
 /// The hash of each live key's record, from which the checksum follows after each change. It takes about 18 bytes a key.
 #[derive(Debug)]

@@ -122,8 +122,11 @@ async fn find_from(
         // fresh listing.
         let has_data_key = || data_keys.iter().any(|(owner, _)| *owner == stream);
         if stream == current || !cursor.is_empty || has_data_key() {
+            // Without a fork, an ended branch has only a former writer's late deltas, which expire with their base.
             let history = branches::history_in(store, &record, stream);
-            let is_prunable = |name: &DeltaName| is_expired(name) && history.contains(name.writer, name.last);
+            let has_forked = record.has_forked(stream.epoch, stream.cluster);
+            let is_kept_apart = |name: &DeltaName| has_forked && !history.contains(name.writer, name.last);
+            let is_prunable = |name: &DeltaName| is_expired(name) && !is_kept_apart(name);
             to_delete.segments.extend(cursor.scan(store, stream, &recent, is_prunable).await?);
         }
     }
@@ -144,7 +147,8 @@ async fn find_from(
 
 /// Returns whether the deltas that a divergence has left behind follow this snapshot.
 fn is_base_of_other_history(listed: &ListedSnapshot, record: &Branches) -> bool {
-    let mut divergences = record.forks().filter(|fork| fork.origin == Origin::Diverged);
+    let mut divergences =
+        record.forks().filter(|fork| fork.origin == Origin::Diverged && record.displaced_by(fork).is_some());
     divergences.any(|fork| {
         Stream { epoch: fork.epoch, cluster: fork.cluster } == listed.stream() && fork.from == listed.revision()
     })

@@ -4,6 +4,7 @@
 pub mod auth;
 pub mod bootstrap_vote;
 pub mod branches;
+pub mod checksum;
 pub mod epoch_end;
 pub mod epoch_log;
 pub mod layout;

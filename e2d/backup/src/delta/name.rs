@@ -152,8 +152,8 @@ pub async fn list_between(
 pub(crate) struct Listing {
     /// The size and stamp of each usable delta.
     pub(crate) deltas: BTreeMap<DeltaName, (u64, Stamp)>,
-    /// Whether deltas of another history were left out.
-    pub(crate) has_other_history: bool,
+    /// The last of the deltas that are not of this history's branches.
+    pub(crate) last_left_out: Option<DeltaName>,
 }
 
 /// Like [`list_between`], for a history that the caller has read, and with each object's stamp.
@@ -173,7 +173,7 @@ pub(crate) async fn list_versions(
         for entry in &page.entries {
             let Some(name) = DeltaName::parse(&entry.key) else { continue };
             if !history.contains(name.writer, name.last) {
-                listing.has_other_history = true;
+                listing.last_left_out = Some(name);
             } else if name.encrypted || !keys.encrypts() {
                 listing.deltas.insert(name, (entry.size_bytes, entry.stamp));
             }

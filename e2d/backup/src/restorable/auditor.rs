@@ -3,6 +3,7 @@
 //! A delta is downloaded only if this process neither uploaded it nor has read the listed version before. A snapshot's
 //! data is checked by its size. Corruption that changes neither a size nor a listing is left to restore drills.
 
+use super::last_backup::stated_by;
 use super::links::{Links, Walk};
 use crate::branches;
 use crate::catalogue::{Contents, ListedSnapshot};
@@ -34,7 +35,7 @@ pub struct Audit {
     pub overlap: Option<Revision>,
     /// What the checksums show; `None` without a verified snapshot, and after a [`Depth::Quick`] audit.
     pub links: Option<Links>,
-    /// Whether the store has deltas after the snapshot that are not of the live history.
+    /// Whether an ended branch has a delta after the snapshot, with changes that the live history lacks.
     pub has_other_history: bool,
 }
 
@@ -60,6 +61,8 @@ struct Checked {
     deltas: BTreeMap<DeltaName, IntactDelta>,
     /// The checksum of the last snapshot that had one. An older release drops it when it records a drill.
     snapshot: Option<(SnapshotId, Checksum)>,
+    /// The last delta of an ended branch that was found to repeat the live history.
+    duplicate: Option<DeltaName>,
     /// The version of each data key that could be unwrapped.
     keys: BTreeMap<Key, Version>,
     /// The data key of this process's next deltas, until an audit finds it unusable.
@@ -83,7 +86,7 @@ pub(crate) struct Intact {
     pub(crate) deltas: Vec<DeltaName>,
     /// The error of a delta that is not readable.
     unusable: Option<DeltaError>,
-    has_other_history: bool,
+    last_left_out: Option<DeltaName>,
 }
 
 impl Auditor {
@@ -129,10 +132,14 @@ impl Auditor {
             return Ok(Audit { revision: None, damage: skipped, overlap: None, links: None, has_other_history: false });
         };
 
-        let Intact { deltas, unusable, has_other_history } = self.intact_deltas(stream, base.revision(), depth).await?;
+        let Intact { deltas, unusable, last_left_out } = self.intact_deltas(stream, base.revision(), depth).await?;
         let links = match depth {
             Depth::Full => Some(self.follow_checksums(base, &deltas).await?),
             Depth::Quick => None,
+        };
+        let has_other_history = match last_left_out {
+            Some(left_out) => depth == Depth::Quick || !self.is_duplicate(left_out, &deltas).await?,
+            None => false,
         };
 
         let overlap = deltas.windows(2).filter(|pair| pair[1].follows < pair[0].last).map(|pair| pair[0].last).max();
@@ -157,6 +164,22 @@ impl Auditor {
             }
         }
         Ok(walk.finish())
+    }
+
+    /// Returns whether a delta of an ended branch ends in a state of the live history, as a former writer's last does.
+    async fn is_duplicate(&self, left_out: DeltaName, live: &[DeltaName]) -> Result<bool, DeltaError> {
+        if self.checked().duplicate == Some(left_out) {
+            return Ok(true);
+        }
+        let revision = left_out.last;
+        let Some(covering) = live.iter().find(|name| name.follows < revision && revision <= name.last) else {
+            return Ok(false);
+        };
+
+        let stated = stated_by(&*self.store, &self.keys, left_out, revision).await?;
+        let is_duplicate = stated.is_some() && stated == self.delta_checksum(*covering, revision).await?;
+        self.checked().duplicate = is_duplicate.then_some(left_out);
+        Ok(is_duplicate)
     }
 
     async fn snapshot_checksum(&self, listed: &ListedSnapshot) -> Result<Option<Checksum>, DeltaError> {
@@ -196,7 +219,7 @@ impl Auditor {
     ) -> Result<Intact, DeltaError> {
         let history = branches::history(&*self.store, stream).await.map_err(DeltaError::List)?;
         let listing = delta::list_versions(&*self.store, &self.keys, stream, &history, after, Revision(i64::MAX)).await;
-        let Listing { deltas: mut listed, has_other_history } = listing.map_err(DeltaError::List)?;
+        let Listing { deltas: mut listed, last_left_out } = listing.map_err(DeltaError::List)?;
         self.checked().deltas.retain(|name, _| name.stream == stream && name.last > after);
 
         let mut unusable = None;
@@ -208,7 +231,7 @@ impl Auditor {
             }
             unusable.get_or_insert(error);
         }
-        Ok(Intact { deltas: listed.into_keys().collect(), unusable, has_other_history })
+        Ok(Intact { deltas: listed.into_keys().collect(), unusable, last_left_out })
     }
 
     /// Checks deltas and their data keys, up to the first that cannot be read.

@@ -83,7 +83,7 @@ pub async fn checksum_at(
 }
 
 /// A delta that cannot be read states nothing. The audit reports it.
-async fn stated_by(
+pub(super) async fn stated_by(
     store: &dyn Store,
     keys: &Keys,
     name: DeltaName,

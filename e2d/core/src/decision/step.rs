@@ -37,6 +37,7 @@ impl fmt::Display for Step {
             Self::BeginBranch(new) => {
                 let Branch { id, from, origin, .. } = new.branch;
                 match origin {
+                    Origin::Continued if from.0 == i64::MAX => f.write_str("rewrite the lost branch record"),
                     Origin::Continued => write!(f, "continue the backups after revision {from} as branch {id}"),
                     Origin::Diverged => write!(f, "leave the backups after revision {from}, and begin branch {id}"),
                     Origin::Reclaimed => write!(f, "take the backups back from a copy of this cluster, as branch {id}"),
@@ -51,6 +52,8 @@ impl fmt::Display for Step {
 pub enum Wait {
     /// The cluster may be a copy of one that still runs, so it must not replace the live history yet.
     CopyCheck,
+    /// The members have names, so they stop etcd if they turn out to be copies. That does not delay the backups.
+    MayBeCopy,
     /// The copy check has decided for another cluster, whose branch is live.
     OtherHistoryLive { live: Option<BranchId> },
     /// This node stands in for a leader that gossip cannot reach, but does not know the live branch to be its cluster's.
@@ -67,6 +70,10 @@ impl fmt::Display for Wait {
             Self::CopyCheck => f.write_str(
                 "the live backups are not this cluster's; it waits about 20 s before it replaces them, in case it is \
                  a copy of a cluster that still runs",
+            ),
+            Self::MayBeCopy => f.write_str(
+                "these members did not stop gracefully, or are copies; for about 20 s, a cluster that still runs on \
+                 the same disks can stop them",
             ),
             Self::OtherHistoryLive { live } => {
                 let branch = live.map(|live| format!(" (branch {live})")).unwrap_or_default();

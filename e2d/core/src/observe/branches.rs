@@ -98,6 +98,8 @@ pub(crate) struct Branching {
     pub(crate) own: Option<BranchId>,
     /// The latest read of the record, and when that started.
     pub(crate) record: Option<Seen<StoredBranches>>,
+    /// The last record that had this process's branch, if the store has since lost it.
+    pub(crate) lost_record: Option<Branches>,
     /// The comparison with the running etcd and the live branch, and when it ended.
     pub(crate) comparison: Option<Seen<BackupComparison>>,
     /// Whether the last poll of the store is from before this process left another history.

@@ -18,6 +18,8 @@ pub(crate) struct Extension {
     pub(crate) copies: Copies,
     /// `None` unless the driver applies the steps of `plan::schedule`.
     pub(crate) branching: Option<Branching>,
+    /// Whether the store has forked, and has lost its branch record.
+    pub(crate) lacks_branch_record: bool,
     /// When e2d was asked to shut down.
     pub(crate) stopping_since: Option<Moment>,
     /// The highest revision in any of a cluster's backups at the last poll, whether or not it can be restored.

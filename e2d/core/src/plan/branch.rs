@@ -27,6 +27,9 @@ pub(super) fn consider(world: &World) -> Option<Result<Step, Wait>> {
         _ if copies::is_outranked(world) && !branches::is_live(world) => Err(other_history_is_live(world)),
         // Two writers that cannot gossip would keep ending each other's branches.
         _ if branches::stands_in_for_leader(world) && !branches::is_live(world) => Err(Wait::LeadersBranch),
+        _ if let Some(replacement) = branches::replacement_record(world) => {
+            Ok(Step::BeginBranch(Box::new(replacement)))
+        }
         None => Ok(Step::CompareBackups),
         Some(comparison) if branches::is_live(world) && branches::contradiction(world).is_none() => {
             let has_forked = comparison.value.record.branches.forks().next().is_some();

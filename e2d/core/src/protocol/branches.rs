@@ -14,7 +14,7 @@ use crate::observe::{BackupComparison, Branching, Failure, Finding, Gate, Seen, 
 use crate::protocol::copies;
 use crate::protocol::query::{backup, health};
 use crate::state::branches::{Branch, BranchId, Origin};
-use crate::state::lineage::LineageState;
+use crate::state::lineage::{Lineage, LineageState};
 use crate::state::local_state::{Membership, Phase};
 use std::time::Duration;
 
@@ -133,7 +133,9 @@ pub fn quorum_revision(world: &World) -> Option<Revision> {
 pub fn is_unproved(world: &World) -> bool {
     let (Some(state), Some(membership)) = (state(world), world.state.place) else { return false };
     let has_backups = world.policy.has_store && !world.policy.archive_interval.is_zero();
-    if !has_backups || !world.serves() || has_older_leader(world) {
+    // An agent also counts its lease and its writer's report, so it judges this itself.
+    let is_agent = world.extension().agent.is_some();
+    if !has_backups || !world.serves() || has_older_leader(world) || is_agent {
         return false;
     }
 
@@ -215,10 +217,9 @@ pub(crate) fn next_branch(
         (Origin::Continued, live, finding.revision(), Revision(0))
     };
 
-    let recorded = record.branches.all().last().map(|last| last.id);
-    let highest = recorded.max(own(world)).max(*highest_branch).unwrap_or(BranchId(0));
+    let id = next_id(record, own(world).max(*highest_branch));
     let Membership { epoch, cluster, .. } = *membership;
-    let mut branch = Branch { id: highest.next(), epoch, cluster, parent, from, origin, reached, began_at: 0 };
+    let mut branch = Branch { id, epoch, cluster, parent, from, origin, reached, began_at: 0, is_deleted: false };
     let mut branches = record.branches.clone();
 
     // The backups of an older release need a branch too, so that an operator can select them.
@@ -228,6 +229,49 @@ pub(crate) fn next_branch(
         branch = Branch { id: unbranched.id.next(), parent: Some(unbranched.id), ..branch };
     }
     NewBranch { branch, record: branches, replaces: record.version.clone() }
+}
+
+/// Describes the write that puts back the record, if the store has lost it. A new branch continues this process's own.
+pub(crate) fn replacement_record(world: &World) -> Option<NewBranch> {
+    let state = state(world)?;
+    let (record, stored) = (state.lost_record.clone()?, &state.record.as_ref()?.value);
+    let own = *record.find(state.own?)?;
+
+    let id = next_id(stored, record.all().last().map(|last| last.id));
+    let branch = Branch { id, parent: Some(own.id), from: Revision(i64::MAX), origin: Origin::Continued, ..own };
+    Some(NewBranch { branch, record, replaces: stored.version.clone() })
+}
+
+/// Returns whether a restore cannot tell which of the store's histories is live, so that an operator has to choose.
+#[must_use]
+pub fn is_record_missing(world: &World) -> bool {
+    world.extension().lacks_branch_record
+}
+
+/// Describes the branch of an agent whose etcd continues the backups. It ends the branch of the previous writer.
+#[must_use]
+pub fn continuation(lineage: &Lineage, comparison: &BackupComparison) -> NewBranch {
+    let BackupComparison { record, finding, highest_branch, .. } = comparison;
+    let (epoch, cluster) = (lineage.epoch, lineage.cluster_id());
+
+    let branch = Branch {
+        id: next_id(record, *highest_branch),
+        epoch,
+        cluster,
+        parent: record.branches.live(epoch, cluster).map(|live| live.id),
+        from: finding.revision(),
+        origin: Origin::Continued,
+        reached: Revision(0),
+        began_at: 0,
+        is_deleted: false,
+    };
+    NewBranch { branch, record: record.branches.clone(), replaces: record.version.clone() }
+}
+
+/// `used` is the highest number that is known from elsewhere, because the store may have lost the record.
+fn next_id(record: &StoredBranches, used: Option<BranchId>) -> BranchId {
+    let recorded = record.branches.all().last().map(|last| last.id);
+    recorded.max(used).unwrap_or(BranchId(0)).next()
 }
 
 /// Describes the branch that makes the history of an earlier one live again, so that the cluster can be restored to it.

@@ -5,12 +5,13 @@
 //! begins a new branch by compare-and-swap. See `docs/design/adr/0035-checksums-and-branches.md`.
 
 use crate::base::id::{ClusterId, Epoch, Nonce, Revision};
+use crate::state::lineage::{FORKED_FORMAT, Lineage};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
 /// The format version of the record.
 pub const FORMAT: u32 = 1;
-/// Beyond this many branches, the oldest that only continued their parent are merged into it.
+/// Beyond this many branches, the record forgets the oldest that only continued their parent.
 const MAX_BRANCHES: usize = 256;
 const UNBOUNDED: Revision = Revision(i64::MAX);
 
@@ -75,6 +76,9 @@ pub struct Branch {
     pub reached: Revision,
     /// In Unix seconds, by the writer's clock.
     pub began_at: i64,
+    /// Whether an operator has deleted the backups that only this branch's history had.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_deleted: bool,
 }
 
 impl Branch {
@@ -143,15 +147,25 @@ impl Branches {
         self.of_epoch(epoch, cluster).next_back()
     }
 
+    /// Returns whether a store with this lineage object has lost the record, and needs it to tell two histories apart.
+    #[must_use]
+    pub fn is_missing_for(&self, lineage: &Lineage) -> bool {
+        // A pause names the snapshot that a resume starts from.
+        let is_pinned = lineage.pinned.is_some_and(|pinned| pinned.epoch == lineage.epoch);
+        lineage.format == FORKED_FORMAT && self.list.is_empty() && !is_pinned
+    }
+
     /// Returns the branches that left the history that was live before them.
     pub fn forks(&self) -> impl Iterator<Item = &Branch> {
         self.list.iter().filter(|branch| branch.is_fork())
     }
 
-    /// Returns the branch that was live until this one began.
+    /// Returns the branch that was live until this one began, unless its backups were deleted.
     #[must_use]
     pub fn displaced_by(&self, branch: &Branch) -> Option<&Branch> {
-        self.of_epoch(branch.epoch, branch.cluster).rfind(|earlier| earlier.id < branch.id)
+        self.of_epoch(branch.epoch, branch.cluster)
+            .rfind(|earlier| earlier.id < branch.id)
+            .filter(|earlier| !earlier.is_deleted)
     }
 
     #[must_use]
@@ -198,14 +212,26 @@ impl Branches {
         let mut next = Self { nonce, ..self.clone() };
         next.list.push(branch);
 
-        if next.list.len() > MAX_BRANCHES
-            && let Some(index) = (1..next.list.len() - 1).find(|index| next.can_merge(*index))
-        {
-            let merged = next.list.remove(index);
-            let parent = &mut next.list[index - 1];
-            parent.reached = parent.reached.max(merged.reached);
+        if next.list.len() > MAX_BRANCHES {
+            next.shorten();
         }
         next
+    }
+
+    /// Merges a branch into its parent, or else forgets an ended epoch that has one history.
+    fn shorten(&mut self) {
+        if let Some(index) = (1..self.list.len() - 1).find(|index| self.can_merge(*index)) {
+            let merged = self.list.remove(index);
+            let parent = &mut self.list[index - 1];
+            parent.reached = parent.reached.max(merged.reached);
+            return;
+        }
+
+        let current = self.list.last().map(|live| live.epoch);
+        let is_dispensable = |old: &&Branch| Some(old.epoch) != current && !self.has_forked(old.epoch, old.cluster);
+        if let Some(&Branch { epoch, cluster, .. }) = self.list.iter().find(is_dispensable) {
+            self.list.retain(|branch| (branch.epoch, branch.cluster) != (epoch, cluster));
+        }
     }
 
     /// Returns the record with a branch that has reached a revision; `None` if it needs no change.
@@ -213,6 +239,14 @@ impl Branches {
     pub fn with_reached(&self, id: BranchId, revision: Revision, nonce: Nonce) -> Option<Self> {
         let mut next = Self { nonce, ..self.clone() };
         next.list.iter_mut().find(|branch| branch.id == id && branch.reached < revision)?.reached = revision;
+        Some(next)
+    }
+
+    /// Returns the record with a branch whose own backups are deleted; `None` if it needs no change.
+    #[must_use]
+    pub fn with_deleted(&self, id: BranchId, nonce: Nonce) -> Option<Self> {
+        let mut next = Self { nonce, ..self.clone() };
+        next.list.iter_mut().find(|branch| branch.id == id && !branch.is_deleted)?.is_deleted = true;
         Some(next)
     }
 
@@ -289,6 +323,7 @@ mod tests {
                 origin,
                 reached: Revision(from),
                 began_at: 0,
+                is_deleted: false,
             };
             record = record.with_branch(branch, Nonce(number.into()));
         }
@@ -373,6 +408,18 @@ mod tests {
         assert_eq!(record.all().len(), MAX_BRANCHES);
         assert_eq!([1, 2, 3, 4].map(|number| last_of(&history, number)), [Some(15), None, None, Some(50)]);
         assert_eq!([9, 999, 1000].map(|number| last_of(&history, number)), [Some(50), Some(50), Some(99)]);
+    }
+
+    #[test]
+    fn many_epochs_do_not_grow_the_record_or_erase_a_fork() {
+        let mut record = record(&[(0, 0, Continued), (1, 4, Diverged)]);
+        for number in 3..1000 {
+            let branch = Branch { id: BranchId(number), epoch: Epoch(number.into()), ..record.all()[0] };
+            record = record.with_branch(branch, Nonce(0));
+        }
+
+        assert_eq!(record.all().len(), MAX_BRANCHES);
+        assert_eq!(last_of(&record.history(EPOCH, CLUSTER, None), 1), Some(4));
     }
 
     #[test]

@@ -2,6 +2,7 @@
 
 mod catalog;
 mod copy;
+mod delete_branch;
 mod delete_epoch;
 mod drill;
 mod epoch;

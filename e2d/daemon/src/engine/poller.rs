@@ -64,6 +64,8 @@ pub(crate) struct StorePoll {
     pub(crate) is_agent_store: bool,
     /// The highest revision that the stored epoch is known to have backed up.
     pub(crate) last_written: Revision,
+    /// Whether the store has forked, and has lost its branch record.
+    pub(crate) lacks_branch_record: bool,
     /// The version of a truncated lineage object, which `view` lacks.
     pub(crate) truncated_lineage: Option<Version>,
     /// Whether the replica has backups. It is read only while the store is empty.
@@ -295,6 +297,9 @@ async fn poll_once(poller: &mut Poller, ttl: Duration) -> Result<StorePoll, Stor
         passed: drill.failure_reason().is_none(),
     });
 
+    let record = &poller.reader.branches().branches;
+    let lacks_branch_record = stored_lineage.is_some_and(|lineage| record.is_missing_for(lineage));
+
     let view = StoreView {
         lineage,
         drill,
@@ -320,6 +325,7 @@ async fn poll_once(poller: &mut Poller, ttl: Duration) -> Result<StorePoll, Stor
         owner,
         is_agent_store: *is_agent_store,
         last_written: *last_written,
+        lacks_branch_record,
         truncated_lineage,
         replica_in_use: replica_in_use.clone(),
     })

@@ -21,6 +21,7 @@ pub(crate) enum Code {
     NameUnconfirmed,
     NodeOfOtherCluster,
     PeerPortBlocked,
+    BranchRecordMissing,
     CopyCheckPending,
     CopyFenced,
     OtherHistoryLive,

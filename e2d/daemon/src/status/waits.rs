@@ -12,6 +12,9 @@ use e2d_core::plan::import;
 use e2d_core::protocol::{branches, copies, names, peer_port};
 use e2d_core::state::node_details::BootstrapVeto;
 
+pub(crate) const MISSING_BRANCH_RECORD: &str =
+    "the backup store has had two histories, and has lost the `branches` object that says which one is live";
+
 /// A node's objection to an empty cluster (S2).
 pub(crate) struct Blocked {
     /// `None` for the local node.
@@ -80,6 +83,10 @@ pub(crate) fn explain(world: &World, reason: &Reason) -> (String, String) {
         return (StatusCode::PeerPortBlocked.to_string(), message);
     }
 
+    if *reason == Reason::NoArchive && branches::is_record_missing(world) {
+        return (StatusCode::BranchRecordMissing.to_string(), MISSING_BRANCH_RECORD.to_owned());
+    }
+
     if *reason == Reason::LineageVanished
         && let Some(newer) = world.newer_epoch_in_backups()
     {
@@ -129,7 +136,7 @@ fn copy_behind(world: &World, reason: &Reason) -> Option<(StatusCode, String)> {
 
 pub(crate) fn code_of(wait: &Wait) -> String {
     match wait {
-        Wait::CopyCheck => StatusCode::CopyCheckPending.to_string(),
+        Wait::CopyCheck | Wait::MayBeCopy => StatusCode::CopyCheckPending.to_string(),
         Wait::OtherHistoryLive { .. } => StatusCode::OtherHistoryLive.to_string(),
         _ => e2d_agent::Code::BackupPending.to_string(),
     }
@@ -141,6 +148,7 @@ pub(super) fn backup_waits(world: &World, scheduled: &[Wait]) -> Vec<(String, Co
         (Wait::CopyCheck, Some(error)) => {
             format!("backups wait until this member can register in the backup store: {error}")
         }
+        (Wait::MayBeCopy, Some(error)) => format!("this member cannot register in the backup store: {error}"),
         _ => wait.to_string(),
     };
     let mut waits: Vec<(String, String)> = scheduled.iter().map(|wait| (code_of(wait), describe(wait))).collect();

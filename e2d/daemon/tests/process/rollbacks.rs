@@ -4,8 +4,10 @@ use crate::fixture::{Cluster, base_log_gate};
 use anyhow::{Context as _, Result, ensure};
 use e2d_backup::snapshot::SnapshotName;
 use e2d_core::base::id::Epoch;
-use e2d_testkit::{EtcdVersion, LogGate, Parts, copy};
+use e2d_testkit::{EtcdVersion, LogGate, Parts, copy, wait_for_text};
 use serde_json::Value;
+use std::process::Command;
+use std::time::Duration;
 
 /// The branch of the second start, whose writes the rollback discards.
 const DISCARDED_BRANCH: &str = "2";
@@ -131,11 +133,51 @@ mod slow {
     use super::*;
 
     #[test]
+    fn the_other_history_is_deleted_only_on_request() -> Result<()> {
+        let cluster = rolled_back("rollback-deleted")?;
+        put(&cluster, "later")?;
+        wait_backed_up(&cluster, 3)?;
+
+        cluster.assert_fails(0, 1, &["snapshot", "prune", "--delete-branch=3", "--yes"], &["is the live history"])?;
+        cluster.run_ok(0, &["snapshot", "prune", "--delete-branch", DISCARDED_BRANCH, "--yes"])?;
+
+        let (_, notes) = cluster.outputs(0, &["snapshot", "list"])?;
+        assert!(!notes.contains("another history"), "{notes}");
+        let deltas = e2d_testkit::run_command(Command::new("find").arg(cluster.path("store/segments")))?;
+        assert!(!deltas.contains("-0000000000000002"), "the branch's deltas remain: {deltas}");
+        assert_eq!(backed_up_value(&cluster, &[])?, "later");
+        cluster.finish(&log_gate())
+    }
+
+    #[test]
+    fn a_lost_branch_record_is_rewritten_or_else_stops_a_restore() -> Result<()> {
+        let mut cluster = rolled_back("rollback-record")?;
+        put(&cluster, "later")?;
+        wait_backed_up(&cluster, 3)?;
+
+        let (record, saved) = (cluster.path("store/branches"), cluster.path("saved"));
+        fs_err::remove_file(&record)?;
+        wait_for_text(Duration::from_mins(1), "diverged", || Ok(fs_err::read_to_string(&record)?))?;
+        wait_backed_up(&cluster, 3)?;
+
+        ensure!(cluster.stop(0)?.success());
+        fs_err::remove_dir_all(cluster.data_dir(0))?;
+        fs_err::rename(&record, &saved)?;
+        cluster.start(0)?;
+        cluster.wait_status(0, "the refusal", |status| status["health"]["reason"] == "BranchRecordMissing")?;
+
+        fs_err::rename(&saved, &record)?;
+        cluster.wait_health(0, "healthy")?;
+        assert_eq!(cluster.value(0, "k")?, "later");
+        cluster.finish(&log_gate())
+    }
+
+    #[test]
     fn an_older_release_refuses_a_store_with_two_histories() -> Result<()> {
         let cluster = rolled_back("rollback-refused")?;
         wait_backed_up(&cluster, 2)?;
 
-        let mut older = std::process::Command::new(Parts::locate()?.released_e2d()?);
+        let mut older = Command::new(Parts::locate()?.released_e2d()?);
         older.args(["restore", "--yes", "--into", cluster.path("restored").as_str()]);
         let output = older.args(["--snapshot-url", &format!("file://{}/", cluster.path("store"))]).output()?;
 

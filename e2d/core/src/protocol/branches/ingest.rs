@@ -66,7 +66,10 @@ impl World {
         let previous = live(self).map(|live| live.id);
         let current = live_in(self, &record).map(|live| live.id);
         let Some(state) = self.branching_mut() else { return };
-        state.record = Some(Seen { value: record, at });
+        let has_lost_own = current < state.own;
+        let replaced = state.record.replace(Seen { value: record, at }).map(|seen| seen.value.branches);
+        let intact = replaced.filter(|_| previous == state.own);
+        state.lost_record = intact.or(state.lost_record.take()).filter(|_| has_lost_own);
 
         let is_foreign = current > state.own;
         if is_foreign && current != previous {
@@ -75,6 +78,11 @@ impl World {
         if is_foreign && was_live {
             state.refute();
         }
+    }
+
+    /// Records whether the latest poll found two histories of one epoch, but no record that says which one is live.
+    pub fn observe_missing_branches(&mut self, are_missing: bool) {
+        self.extension_mut().lacks_branch_record = are_missing;
     }
 
     /// Records the result of [`Step::CompareBackups`](crate::decision::step::Step), which started at `at`.
@@ -108,7 +116,12 @@ impl World {
         let diverged_at = (branch.origin == Origin::Diverged).then_some(branch.reached);
 
         let was_superseded = own_branch(self).is_some_and(|own| Some(own) != branch.parent);
-        if branch.is_fork() || was_superseded {
+        let has_rewritten_record = state(self).is_some_and(|state| state.lost_record.is_some());
+        if has_rewritten_record {
+            // Without the record, the listings may have shown another history.
+            self.forget_comparison();
+        }
+        if branch.is_fork() || was_superseded || has_rewritten_record {
             self.forget_backups();
             self.record_begins = diverged_at;
         }
@@ -123,6 +136,7 @@ impl World {
         }
         state.own = Some(branch.id);
         state.record = Some(Seen { value: record, at: now });
+        state.lost_record = None;
         state.diverged_at = diverged_at;
         state.failure = None;
     }

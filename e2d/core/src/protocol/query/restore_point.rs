@@ -7,6 +7,7 @@ use crate::base::id::{Epoch, Revision, SnapshotId};
 use crate::decision::action::Kind;
 use crate::decision::reason::Reason;
 use crate::observe::{DamagedSnapshot, SnapshotInfo, StoreView, UnreadableSnapshot, World};
+use crate::protocol::branches;
 use crate::state::epoch_end::{AfterPause, EpochEndRequest};
 use crate::state::lineage::{Lineage, LineageState, Source, is_fenced};
 
@@ -21,6 +22,10 @@ pub(crate) fn requested(lineage: &Lineage) -> Option<(Source, &EpochEndRequest)>
 
 /// Returns the default restore point, with an optional warning for the claim's evidence.
 pub(crate) fn latest(world: &World, lineage: &Lineage) -> Result<(Source, Option<String>), Reason> {
+    if branches::is_record_missing(world) {
+        return Err(Reason::NoArchive);
+    }
+
     let found = newest(world, lineage);
     if let Some(unreadable_snapshot) = unreadable(world, lineage, found.as_ref()) {
         return Err(Reason::ArchiveClosed(unreadable_snapshot.clone()));

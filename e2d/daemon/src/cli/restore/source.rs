@@ -129,6 +129,7 @@ impl Selector {
                 Ok(Source { listed, revision: listed.revision() })
             }
             (_, _, None | Some(SnapshotRef::Newest)) => {
+                catalog.require_branch_record()?;
                 let listed = catalog.find_good(&SnapshotRef::Newest)?;
                 // Later writes were backed up but cannot be reached. Losing them must be the operator's choice.
                 if let Some(gap) = catalog.gap_after(listed).await? {

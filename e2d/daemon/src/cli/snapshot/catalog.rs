@@ -9,6 +9,8 @@ use crate::cli::exit::{Exit, Failure};
 use crate::cli::output::note;
 use crate::cli::site::lacks_default_store;
 use crate::config::{SiteConfig, etcd_path};
+use crate::status::code::Code as StatusCode;
+use crate::status::waits::MISSING_BRANCH_RECORD;
 use crate::store;
 use e2d_backup::branches;
 use e2d_backup::catalogue::{Contents, DamagedSnapshot, ListedSnapshot, Reader};
@@ -173,7 +175,7 @@ impl Catalog {
 
     /// Makes the catalog look like that of a store in which a branch is live, and its epoch the last.
     async fn select_branch(&mut self, id: BranchId) -> Result<(), Failure> {
-        let Some(branch) = self.histories.record.branches.find(id).copied() else {
+        let Some(branch) = self.histories.record.branches.find(id).copied().filter(|branch| !branch.is_deleted) else {
             let error = CatalogError::NoBranch { store: self.store.describe(), branch: id };
             let hint = "`e2d snapshot list` shows the histories that are not live, with their branches";
             return Err(Failure::failed_with_hint(error, hint).reason(Code::BranchUnavailable));
@@ -200,6 +202,10 @@ impl Catalog {
 
     /// Hides all histories but the selected one: a branch of a store of `e2d run`, or an epoch of an agent's.
     pub(in crate::cli) async fn narrow(&mut self, flag: EpochFlag, wanted: Wanted) -> Result<(), Failure> {
+        if self.lacks_branch_record() {
+            note(&format!("{MISSING_BRANCH_RECORD}; this may read the discarded one"));
+        }
+
         let implied = self.histories.branch_for(wanted, &self.contents).filter(|_| flag.branch.is_none());
         if let Some(branch) = implied {
             note(&format!("reading branch {branch}, which was live at that time; a rollback has since discarded it"));
@@ -225,6 +231,21 @@ impl Catalog {
             let hint = "use the e2d version that wrote it, or a newer one; if the object is truncated, delete it";
             Failure::failed_with_hint(error, hint).reason(CoreCode::StoreInvalid)
         })
+    }
+
+    fn lacks_branch_record(&self) -> bool {
+        matches!(&self.lineage, Ok(Some(lineage)) if self.histories.record.branches.is_missing_for(lineage))
+    }
+
+    /// Fails if the latest backups may be of a discarded history.
+    pub(in crate::cli) fn require_branch_record(&self) -> Result<(), Failure> {
+        if !self.lacks_branch_record() {
+            return Ok(());
+        }
+        let hint = "put that object back from an earlier version or the replica, or name a snapshot of \
+                    `e2d snapshot list` with --snapshot";
+        let failure = Failure::boxed(Exit::Failed, MISSING_BRANCH_RECORD.into(), Some(hint.to_owned()));
+        Err(failure.reason(StatusCode::BranchRecordMissing))
     }
 
     /// Checks whether a restore from the latest usable snapshot would leave out later backups.

@@ -18,6 +18,9 @@ pub(in crate::cli) struct DeleteEpoch {
     /// Delete all backups of this ended epoch of an agent's store, in place of the expired ones
     #[arg(long, value_name = "EPOCH")]
     pub(super) delete_epoch: Option<u64>,
+    /// Delete the backups that only this ended branch has, in place of the expired ones
+    #[arg(long, value_name = "BRANCH", conflicts_with = "delete_epoch")]
+    pub(super) delete_branch: Option<u32>,
 }
 
 pub(super) fn check(catalog: &Catalog, lineage: &Lineage, epoch: Epoch) -> Result<(), Failure> {
@@ -60,7 +63,7 @@ pub(super) fn compare_with_latest(catalog: &Catalog, lineage: &Lineage, epoch: E
 /// Finds the snapshots and deltas of an epoch.
 pub(super) async fn find(catalog: &Catalog, epoch: Epoch) -> Result<PrunableBackups, StoreError> {
     let contents = &catalog.contents;
-    let readable = contents.archives.iter().map(|listed| listed.archive.name());
+    let readable = contents.archives.iter().chain(&catalog.histories.snapshots).map(|listed| listed.archive.name());
     let damaged = contents.damaged.iter().map(|damaged| damaged.name);
     let unreadable = contents.unreadable.iter().map(|unreadable| unreadable.name);
     let deltas = list(&*catalog.store, "segments", epoch).await?;

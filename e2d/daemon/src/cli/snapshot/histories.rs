@@ -1,4 +1,4 @@
-//! The histories of a store of `e2d run` that are not live, and which one a command reads.
+//! The histories of an epoch that are not live, and which one a command reads.
 
 use crate::agent_store::scope::Wanted;
 use e2d_backup::catalogue::{Contents, ListedSnapshot, Reader};

@@ -1,14 +1,16 @@
 //! `e2d snapshot prune`: deletes backups that are outside the retention policy.
 
 use super::catalog::{Catalog, store_failure};
+use super::delete_branch;
 use super::delete_epoch::{self, DeleteEpoch};
 use crate::cli::code::{Code, CoreCode};
 use crate::cli::exit::{Exit, Failure};
 use crate::cli::output::{Format, json, print};
 use crate::config::SiteConfig;
-use e2d_backup::retention;
 use e2d_backup::store::StoreError;
+use e2d_backup::{branches, retention};
 use e2d_core::base::id::Epoch;
+use e2d_core::state::branches::BranchId;
 use serde::Serialize;
 
 #[derive(Debug, thiserror::Error)]
@@ -55,13 +57,14 @@ pub(super) async fn prune(
     let now = jiff::Timestamp::now();
     let hint = "retry; pruning is safe to repeat";
     let whole_epoch = delete.delete_epoch.map(Epoch);
-    let expired = match whole_epoch {
-        Some(epoch) => {
+    let expired = match (whole_epoch, delete.delete_branch) {
+        (Some(epoch), _) => {
             delete_epoch::check(&catalog, lineage, epoch)?;
             delete_epoch::compare_with_latest(&catalog, lineage, epoch);
             delete_epoch::find(&catalog, epoch).await
         }
-        None => retention::find(&*catalog.store, &catalog.contents, lineage, now, &site.keep).await,
+        (None, Some(branch)) => Ok(delete_branch::find(&catalog, BranchId(branch)).await?),
+        (None, None) => retention::find(&*catalog.store, &catalog.contents, lineage, now, &site.keep).await,
     };
     let expired = expired.map_err(|error| store_failure(error, PruneError::Find, hint))?;
 
@@ -69,6 +72,10 @@ pub(super) async fn prune(
         let deleted = retention::delete(&catalog.store, &expired, lineage).await;
         deleted.map_err(|error| store_failure(error, PruneError::Delete, hint))?;
 
+        if let Some(branch) = delete.delete_branch {
+            let recorded = branches::record_deleted(&*catalog.store, BranchId(branch)).await;
+            recorded.map_err(|error| store_failure(error, PruneError::Delete, hint))?;
+        }
         if let Some(epoch) = whole_epoch {
             let deleted = delete_epoch::delete_packs_and_keys(&*catalog.store, epoch).await;
             deleted.map_err(|error| store_failure(error, PruneError::Delete, hint))?;
