@@ -1,13 +1,14 @@
-//! Decides whether an agent may call the backups restorable and current (S25).
+//! Decides whether an agent may call the backups restorable and current (S25, S32).
 //!
 //! A standby neither audits nor lists the deltas. It repeats what the writer reports with its lease, as far as its own
 //! etcd confirms that.
 
 use crate::continuity::Verdict;
 use crate::state::{Agent, Connection};
-use crate::{Code, Problem, Report, Rival, Source};
+use crate::{Code, HashRound, Problem, Report, Rival, Source};
 use e2d_core::base::id::Revision;
-use e2d_core::protocol::audit;
+use e2d_core::observe::Seen;
+use e2d_core::protocol::{audit, branches};
 use std::time::Duration;
 
 /// How long a write may stay out of the backups, in addition to the delta interval. With the default interval, and a
@@ -56,26 +57,27 @@ impl Agent {
             return self.backed_up().min(self.written_revision());
         }
 
-        let reported = self.current_report().and(self.backed_up())?;
-        match self.verdict_on(self.epoch()).filter(|_| self.rival.is_none())? {
-            Verdict::Proved(proof) => {
-                // The writer's snapshot may be ahead of its deltas, which the standby has caught up with.
-                let is_caught_up = self.reported_progress().is_some_and(|(until, _)| proof.revision >= until);
-                Some(if is_caught_up { reported } else { reported.min(proof.revision) })
-            }
-            Verdict::Unprovable(trail) => {
-                let chain = self.current_report()?.checksum?.chain;
-                (trail.matched == Some(chain)).then_some(reported)
-            }
-            Verdict::Broken(_) | Verdict::Undecided(_) => None,
-        }
+        let (report, reported) = self.current_report().zip(self.backed_up())?;
+        let Verdict::Proved(proved) = self.verdict_on(self.epoch()).filter(|_| self.rival.is_none())? else {
+            return None;
+        };
+
+        // The writer of an older release reports no checksums, so its later backups cannot be compared.
+        Some(if report.checkpoint.is_some() { reported.min(proved.revision) } else { reported })
+    }
+
+    /// Returns the revision at which this writer last proved the backups, and when that audit started.
+    #[must_use]
+    pub fn proof(&self) -> Option<Seen<Revision>> {
+        let has_asked_quorum = self.connection.as_ref()?.hashes != HashRound::Pending;
+        branches::proof(&self.world).filter(|_| self.writes() && has_asked_quorum)
     }
 
     /// Returns the last restorable revision that this session has written or compared. A listing can show others'.
-    pub(crate) fn written_revision(&self) -> Option<Revision> {
+    fn written_revision(&self) -> Option<Revision> {
         let session = self.session.as_ref()?;
         let snapshot = self.world.archived.filter(|taken| taken.at >= session.started_at).map(|taken| taken.value);
-        let compared = Some(session.proof.revision).filter(|revision| *revision > Revision(0));
+        let compared = Some(session.compared).filter(|revision| *revision > Revision(0));
         [snapshot, compared, self.restorable_deltas()].into_iter().flatten().max()
     }
 
@@ -104,7 +106,10 @@ impl Agent {
         if self.election.valid_until() <= Some(self.world.now) {
             return Some(pending("waiting for the backup store to renew the writer's lease"));
         }
-        self.is_audit_overdue().then(|| pending("checking that the store still has the backups"))
+        if self.is_audit_overdue() {
+            return Some(pending("checking that the store still has the backups"));
+        }
+        self.proof().is_none().then(|| pending("the backups are not proved to have etcd's data yet"))
     }
 
     pub(crate) fn is_audit_overdue(&self) -> bool {
@@ -152,7 +157,7 @@ impl Agent {
 
         match self.verdict_on(self.epoch()) {
             None => Some(pending("checking that etcd continues the backups")),
-            Some(Verdict::Proved(_) | Verdict::Unprovable(_)) => None,
+            Some(Verdict::Proved(_)) => None,
             Some(Verdict::Undecided(problem)) => Some(problem.clone()),
             Some(Verdict::Broken(why)) => {
                 let message = format!("the backups of the writer, {name}, are not this etcd's: {why}");
@@ -168,12 +173,6 @@ impl Agent {
         if lag <= MAX_LAG + self.settings.delta_interval {
             let is_confirmed = complete_at.is_some() && connection.confirmed_epoch == Some(self.epoch());
             return (!is_confirmed).then(|| pending("catching up with etcd"));
-        }
-
-        if self.trail().is_some() && self.confirmed_revision().is_none() {
-            let message =
-                "this standby cannot confirm the writer's backups, because etcd compacts its changes too soon";
-            return Some(Problem::new(Code::ContinuityUnknown, message));
         }
 
         let seconds = lag.as_secs();
@@ -218,7 +217,7 @@ impl Agent {
             snapshot_at: self.snapshot_at,
             problem,
             source: source.map(|(position, connection)| Source { member: connection.member, position: position.value }),
-            checksum: self.session.as_ref().and_then(|session| session.checksum),
+            checkpoint: self.session.as_ref().and_then(|session| session.checkpoint),
         }
     }
 }

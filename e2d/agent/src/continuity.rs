@@ -1,36 +1,39 @@
 //! Decides whether etcd continues the backups of an epoch (S28).
 //!
 //! A restore restarts etcd, so all that one connection reads is one history. On each connection, an agent therefore
-//! compares all keys once, and from then on only the changes. A standby does both ahead of a failover.
+//! reads all keys once, and from then on keeps their checksum current. A standby does both ahead of a failover.
 
-use crate::{Checksum, DeltaChecksum, Problem};
-use e2d_core::base::id::{ClusterId, Epoch, Nonce, Revision};
+use crate::{Checkpoint, Problem};
+use e2d_core::base::id::{ClusterId, Epoch, Revision};
+use e2d_core::observe::StoredBranches;
+use e2d_core::state::branches::BranchId;
 use e2d_core::state::epoch_log::Position;
 use e2d_core::state::lineage::Lineage;
 
-/// A request to compare etcd with the backups of the store's current epoch.
+/// What etcd's checksum is compared with.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Comparison {
-    pub method: Method,
-    /// The revision to compare up to. `None` means every stored one, which a writer needs.
-    pub until: Option<Revision>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Method {
-    /// Rebuild the keys from a snapshot and its deltas, and compare each with etcd's.
-    AllKeys,
-    /// Compare the stored deltas after a revision with etcd's history, if the epoch still has this claim.
-    Deltas { claim: Nonce, after: Revision },
-    /// Compare the checksum of etcd's changes after a revision with the writer's. It sends no request to the store.
-    Checksum { after: Revision, expected: Checksum },
+pub enum Comparison {
+    /// The last backup of the store's current epoch, whether or not a restore can reach it.
+    LastBackup,
+    /// The writer's report. That takes no request to the store.
+    Reported(Checkpoint),
 }
 
 #[derive(Clone, Debug)]
 pub struct Compared {
+    pub finding: Finding,
     /// The store's latest epoch, if it was read and has one.
     pub stored: Option<StoredEpoch>,
-    pub finding: Finding,
+    /// The branch record, read before the backups were listed.
+    pub record: StoredBranches,
+    /// The highest branch in the names of the listed backups.
+    pub highest_branch: Option<BranchId>,
+}
+
+impl From<Finding> for Compared {
+    fn from(finding: Finding) -> Self {
+        Self { finding, stored: None, record: StoredBranches::default(), highest_branch: None }
+    }
 }
 
 #[derive(Clone, Debug)]
@@ -44,12 +47,8 @@ pub struct StoredEpoch {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Finding {
-    /// etcd had the backups' keys at this revision.
-    Continues(Revision),
-    /// The changes are no longer in etcd's history, or in the deltas.
-    ChangesUnavailable,
-    /// The changes differ. Only all keys can show why.
-    ChangesDiffer,
+    /// etcd had this state of the backups.
+    Continues(Checkpoint),
     /// The connected member's keys differ from the backups, but other members' don't.
     Outvoted,
     Broken(Discontinuity),
@@ -77,9 +76,11 @@ pub enum Discontinuity {
     NoSnapshot,
     #[error("the latest backups cannot be compared with etcd: {0}")]
     Unreadable(String),
-    /// The delta writer found that etcd's history is not that of the stored deltas.
-    #[error("{0}")]
-    ChainDiverged(String),
+    #[error("the backups do not have etcd's checksum at revision {0}")]
+    Disproved(Revision),
+    /// The branch record excludes that delta, but 0.4.0 and older releases would restore it.
+    #[error("a former writer's delta arrived late, with changes that etcd does not have")]
+    ForeignDelta,
 }
 
 impl Discontinuity {
@@ -97,7 +98,7 @@ impl Discontinuity {
     }
 }
 
-/// What another endpoint has, in a range of keys in which the connected member differs from the backups.
+/// Whose checksum another endpoint has, at a revision at which the connected member differs from the backups.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Opinion {
     AsBackups,
@@ -125,39 +126,18 @@ pub fn judge_difference(revision: Revision, others: &[Opinion]) -> Finding {
     }
 }
 
-/// What is known about etcd, on the current connection, and the epoch with some claim.
+/// What is known about etcd, on the current connection, and one epoch.
 #[derive(Clone, Debug)]
 pub(crate) struct Knowledge {
-    pub(crate) claim: Nonce,
     pub(crate) epoch: Epoch,
     pub(crate) verdict: Verdict,
 }
 
 #[derive(Clone, Debug)]
 pub(crate) enum Verdict {
-    Proved(Proof),
-    /// etcd has compacted what a proof needs. A standby can still compare its changes with the writer's.
-    Unprovable(Trail),
+    Proved(Checkpoint),
     Broken(Discontinuity),
     Undecided(Problem),
-}
-
-#[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Trail {
-    /// The writer's checksum from which the next comparison starts.
-    pub(crate) checksum: Option<DeltaChecksum>,
-    /// The writer's chain, once that has had a change that etcd made during this connection. A copy makes others.
-    pub(crate) matched: Option<Nonce>,
-}
-
-/// etcd had the backups' keys at `revision`.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Proof {
-    pub(crate) revision: Revision,
-    /// The revision at which all keys were compared. `None` if this agent began the epoch.
-    pub(crate) all_keys_at: Option<Revision>,
-    /// The writer's checksum at `revision`.
-    pub(crate) checksum: Option<DeltaChecksum>,
 }
 
 #[cfg(test)]

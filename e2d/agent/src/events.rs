@@ -2,17 +2,18 @@
 
 mod findings;
 
+use crate::Checkpoint;
 use crate::continuity::Discontinuity;
 use crate::lease::Response;
 use crate::revisions::Revisions;
 use crate::state::{Agent, Connection, Stop, Stored};
-use crate::{Checksum, DeltaChecksum};
-use e2d_core::base::id::{ClusterId, Epoch, MemberId, Nonce, Revision};
+use e2d_core::base::id::{ClusterId, Epoch, MemberId, Revision};
 use e2d_core::base::time::Moment;
 use e2d_core::decision::action::Kind;
-use e2d_core::observe::{self, Member, Seen, Status, StorePollError, StoreView};
+use e2d_core::observe::{self, Member, Proof, Seen, Status, StorePollError, StoreView};
 use e2d_core::protocol::audit::{self, Duty};
 use e2d_core::protocol::backlog::Backlog;
+use e2d_core::state::checksum::Checksum;
 use e2d_core::state::epoch_log::Position;
 use e2d_core::state::lineage::Lineage;
 use e2d_core::state::local_state::{Membership, State};
@@ -30,34 +31,41 @@ pub struct EtcdPoll {
     pub has_corrupt_alarm: bool,
     /// The members with a NOSPACE alarm.
     pub full: BTreeSet<MemberId>,
+    pub hashes: HashRound,
+}
+
+/// The last comparison of the connected member's keyspace hash with the other endpoints'.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum HashRound {
+    /// None has finished since the connection or the session began.
+    #[default]
+    Pending,
+    /// A majority of the voters had the same hash at this revision.
+    Confirmed(Revision),
+    /// No majority of the voters is among the endpoints, or has one comparable hash.
+    Undecided,
+    Outvoted,
 }
 
 /// The progress of a session's delta writer.
-#[derive(Clone, Debug)]
+#[derive(Clone, Copy, Debug)]
 pub enum DeltaEvent {
     /// The store has all changes of the current chain up to this revision.
     Through(Revision),
     Uploaded(Upload),
-    /// The chain broke, and a new one starts at this revision.
-    Restarted(Revision, ChainBreak),
+    /// Changes are missing, for example after a compaction, so a new chain starts at this revision.
+    Restarted(Revision),
+    /// etcd's history is not that of the stored deltas at this revision.
+    Contradicted(Revision),
 }
 
-/// A stored delta with the revisions `follows + 1 ..= last`.
+/// A stored delta.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Upload {
-    pub follows: Revision,
-    pub last: Revision,
-    pub checksum: Checksum,
+    /// The state after its last change.
+    pub end: Checkpoint,
     /// The size of a database that takes as long to restore as this delta takes to replay.
     pub replay_bytes: u64,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum ChainBreak {
-    /// Changes are missing, for example after a compaction. The connection still reads the same history.
-    Gap,
-    /// etcd's history is not that of the stored deltas, for this reason.
-    Diverged(String),
 }
 
 /// The result of an action that has not failed.
@@ -82,6 +90,7 @@ impl Agent {
             member,
             position: None,
             revisions: Revisions::default(),
+            hashes: HashRound::Pending,
             backlog: Backlog::default(),
             confirmed_epoch: None,
             knowledge: None,
@@ -106,10 +115,15 @@ impl Agent {
     }
 
     pub fn on_etcd_poll(&mut self, poll: EtcdPoll) {
-        let EtcdPoll { started_at: at, term, position, size, members, has_corrupt_alarm, full } = poll;
+        let EtcdPoll { started_at: at, term, position, size, members, has_corrupt_alarm, full, hashes } = poll;
         let Some(connection) = &mut self.connection else { return };
         connection.position = Some(Seen { value: position, at });
         connection.revisions.record(position.revision, self.world.now);
+
+        // A session asks for a round of its own, because the member may have become corrupt since the last one.
+        if self.session.as_ref().is_none_or(|session| session.started_at <= at) {
+            connection.hashes = hashes;
+        }
 
         // No decision of an agent depends on etcd's leader, and no admin call is relayed to it.
         let status = Status { leader: None, term, index: position.index, revision: position.revision, learner: false };
@@ -119,6 +133,11 @@ impl Agent {
         etcd.accord.alarm = has_corrupt_alarm;
         etcd.full = full;
         self.world.observe_members(members, at);
+
+        // The next connection shows whether the backups have the corrupt keys.
+        if hashes == HashRound::Outvoted {
+            self.suspect_member(true);
+        }
     }
 
     /// Returns whether a successful poll of the store predates the last request for one, and must be discarded.
@@ -191,37 +210,47 @@ impl Agent {
         let Some(session) = &mut self.session else { return };
         match event {
             DeltaEvent::Through(revision) => self.world.upkeep.recorded = Some(revision),
-            DeltaEvent::Uploaded(Upload { follows, last, checksum, replay_bytes }) => {
+            DeltaEvent::Uploaded(Upload { end, replay_bytes }) => {
                 self.world.upkeep.replay_bytes += replay_bytes;
-                self.world.upkeep.recorded = Some(last);
-
-                let mut running = session.checksum.filter(|running| running.through == follows).unwrap_or_else(|| {
-                    self.chains += 1;
-                    let chain = Nonce(u128::from(self.settings.node.0) << 64 | u128::from(self.chains));
-                    DeltaChecksum { chain, through: follows, sum: Checksum::default() }
-                });
-                running.through = last;
-                running.sum += checksum;
-                session.checksum = Some(running);
+                self.world.upkeep.recorded = Some(end.revision);
+                session.checkpoint = Some(end);
             }
-            DeltaEvent::Restarted(revision, ChainBreak::Gap) => {
+            DeltaEvent::Restarted(revision) => {
                 self.world.record_begins = Some(revision);
                 self.world.upkeep.recorded = None;
-                session.checksum = None;
             }
-            DeltaEvent::Restarted(_, ChainBreak::Diverged(why)) => {
-                self.known_break = Some((session.claim, Discontinuity::ChainDiverged(why)));
-            }
+            DeltaEvent::Contradicted(revision) => self.on_disproved(revision),
         }
     }
 
-    /// Records what only an agent needs of a successful audit. `overlap` is the highest revision in two deltas.
-    pub fn on_audit(&mut self, duty: &Duty, overlap: Option<Revision>) {
-        if let Some(session) = &mut self.session {
-            session.audited = Some(Seen { value: duty.expected, at: self.world.now });
-            session.has_audit_failed = false;
-            session.overlap = overlap;
+    /// Records what only an agent needs of a successful audit. The backups state `checksum` for their last revision.
+    pub fn on_audit(&mut self, duty: &Duty, proof: Proof, checksum: Option<Checksum>, has_other_history: bool) {
+        let Some(session) = &mut self.session else { return };
+        session.audited = Some(Seen { value: duty.expected, at: self.world.now });
+        session.has_audit_failed = false;
+
+        match (proof, checksum) {
+            (Proof::Holds(revision), Some(checksum)) => {
+                if session.checkpoint.is_none_or(|known| known.revision < revision) {
+                    session.checkpoint = Some(Checkpoint { revision, checksum });
+                }
+
+                // Until the backups have caught up, a former writer's delta may only be ahead of them.
+                if has_other_history && revision >= session.etcd_at_start {
+                    self.known_break = Some((session.claim, Discontinuity::ForeignDelta));
+                }
+            }
+            (Proof::NeedsComparison(revision), _) => session.has_unknown_backups |= revision > session.compared,
+            (Proof::Fails(revision), _) => self.on_disproved(revision),
+            _ => {}
         }
+    }
+
+    /// Ends the epoch. The member may be what is wrong, so the next one starts on a new connection, if possible to another.
+    fn on_disproved(&mut self, revision: Revision) {
+        let Some(session) = &self.session else { return };
+        self.known_break = Some((session.claim, Discontinuity::Disproved(revision)));
+        self.suspect_member(false);
     }
 
     pub fn on_audit_failed(&mut self) {

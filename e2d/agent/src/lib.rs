@@ -29,7 +29,7 @@ mod revisions;
 mod state;
 
 pub use code::Code;
-pub use events::{ChainBreak, DeltaEvent, EtcdPoll, Outcome, Upload};
+pub use events::{DeltaEvent, EtcdPoll, HashRound, Outcome, Upload};
 pub use plan::{Assignments, EndCause, Step};
-pub use report::{Checksum, DeltaChecksum, Problem, Report, Source};
+pub use report::{Checkpoint, Problem, Report, Source};
 pub use state::{Agent, Rival, Settings};

@@ -1,22 +1,25 @@
 //! Decides the agent's next step.
 //!
 //! The agent that holds the lease compares etcd with the backups, and continues their epoch or begins the next. It then
-//! opens a session, in which the core plans the backups as it does for `e2d run`.
+//! begins a branch, which ends that of the previous writer, and opens a session. In that, the core plans the backups as
+//! it does for `e2d run`.
 
 mod apply;
 
-use crate::continuity::{Comparison, Knowledge, Method, Verdict};
+use crate::Rival;
+use crate::continuity::{Comparison, Verdict};
 use crate::lease::{self, Candidacy, Handover};
 use crate::lineage::NewEpoch;
 use crate::state::{Agent, Opening, Session};
-use crate::{DeltaChecksum, Rival};
 use e2d_core::base::id::{Epoch, MemberId, Revision};
 use e2d_core::base::time::Moment;
 use e2d_core::decision::action::{Action, Kind};
 use e2d_core::decision::report::Line;
+use e2d_core::decision::step::NewBranch;
 use e2d_core::plan::deltas::{self, DeltaStream};
 use e2d_core::plan::{self as core, prune};
 use e2d_core::protocol::audit::{self, Duty};
+use e2d_core::protocol::branches;
 use std::time::Duration;
 
 /// How long a writer keeps its lease without etcd. It may only be moving to another member.
@@ -47,9 +50,11 @@ pub enum Step {
     Compare(Comparison),
     /// Begin the epoch after the one that the last comparison read, and answer with [`Agent::on_epoch_begun`].
     BeginEpoch(NewEpoch),
-    /// Cancel one of those two, and discard its result.
+    /// Add a branch to the record, and answer with [`Agent::on_branch_begun`].
+    BeginBranch(Box<NewBranch>),
+    /// Cancel one of those three, and discard its result.
     CancelTask,
-    /// Start the delta writer and the audit. `began` says why this agent has begun the epoch.
+    /// Start the delta writer, the audit and a round of hashes. `began` says why this agent has begun the epoch.
     StartSession {
         epoch: Epoch,
         began: Option<String>,
@@ -84,12 +89,12 @@ pub enum EndCause {
     LeaseEnded,
     #[error("the connection to etcd ended")]
     Disconnected,
-    #[error("the delta chain broke")]
-    ChainDiverged,
+    #[error("the epoch's backups are not etcd's history")]
+    Disproved,
     #[error("the store's lineage object changed")]
     LineageChanged,
-    #[error("another writer's delta arrived after the comparison with etcd")]
-    LateDelta,
+    #[error("the store has backups that this writer has not compared with etcd")]
+    UnknownBackups,
     #[error("the backups are ahead of etcd")]
     StoreAhead,
 }
@@ -157,7 +162,7 @@ impl Agent {
         if self.rival != self.saved_rival {
             return Some(Step::SaveRival(self.rival.clone()));
         }
-        if self.task.is_some_and(|task| Some(task.connected_at) != self.connected_at()) {
+        if self.task.as_ref().is_some_and(|task| Some(task.connected_at) != self.connected_at()) {
             return Some(Step::CancelTask);
         }
 
@@ -189,12 +194,10 @@ impl Agent {
             return Some(EndCause::Disconnected);
         }
         if self.known_break.as_ref().is_some_and(|(claim, _)| *claim == session.claim) {
-            return Some(EndCause::ChainDiverged);
+            return Some(EndCause::Disproved);
         }
-
-        // A former writer's upload can arrive after the comparison, with revisions that a restore of etcd has discarded.
-        if session.overlap > session.proof.all_keys_at {
-            return Some(EndCause::LateDelta);
+        if session.has_unknown_backups {
+            return Some(EndCause::UnknownBackups);
         }
         if self.election.term() != Some(session.term) {
             return Some(EndCause::LeaseEnded);
@@ -236,10 +239,14 @@ impl Agent {
     fn plan_opening(&self) -> Option<Step> {
         let (_, opening) = self.opening.as_ref().filter(|(term, _)| Some(*term) == self.election.term())?;
         Some(match opening {
-            Opening::Session { lineage, began, .. } => {
-                Step::StartSession { epoch: lineage.epoch, began: began.clone() }
+            Opening::Session { start, .. } => {
+                let why = start.lineage.claim.evidence.first().filter(|_| start.checkpoint.is_none());
+                Step::StartSession { epoch: start.lineage.epoch, began: why.cloned() }
             }
-            Opening::NewEpoch { why, continues_previous } => Step::BeginEpoch(NewEpoch {
+            Opening::NewBranch(start) => {
+                Step::BeginBranch(Box::new(branches::continuation(&start.lineage, &start.comparison)))
+            }
+            Opening::NewEpoch { why, continues_previous, .. } => Step::BeginEpoch(NewEpoch {
                 by: self.settings.node,
                 why: why.to_string(),
                 position: self.position()?.value,
@@ -251,54 +258,36 @@ impl Agent {
     fn plan_comparison(&self) -> Option<Comparison> {
         let connection = self.connection.as_ref().filter(|connection| connection.position.is_some())?;
         if self.election.term().is_some() {
-            return (!self.is_backing_off()).then(|| Comparison { method: self.cheapest_method(None), until: None });
+            return (!self.is_backing_off()).then_some(Comparison::LastBackup);
         }
 
         let (postponed_epoch, compare_at) = connection.compare_at;
         if postponed_epoch == self.epoch() && self.world.now < compare_at {
-            return self.plan_trail();
+            return None;
         }
 
         // Only a comparison can show that the rival's history is this etcd's after all.
         if self.other_writer().is_none() {
-            return self.blocking_rival().map(|_| Comparison { method: self.cheapest_method(None), until: None });
+            return self.blocking_rival().map(|_| Comparison::LastBackup);
         }
 
-        let (until, checksum) = self.reported_progress()?;
-        let method = match self.verdict_on(self.epoch()) {
-            Some(Verdict::Proved(proof)) if proof.revision >= until => return None,
+        // The holder may be this agent's own crashed process, so the keys are read while its lease runs out.
+        if self.current_report().is_none() {
+            let is_unread = self.knowledge().is_none() && self.listed_revision().is_some();
+            return is_unread.then_some(Comparison::LastBackup);
+        }
+
+        let has_backups = self.backed_up().is_some();
+        let report = self.current_report().filter(|report| report.epoch == self.epoch() && has_backups)?;
+        let proved = match self.verdict_on(self.epoch()) {
+            Some(Verdict::Proved(checkpoint)) => Some(*checkpoint),
+            _ => None,
+        };
+        match report.checkpoint {
             // Only the store's record of etcd's position can clear a rival.
-            Some(Verdict::Proved(_)) => self.cheapest_method(checksum.filter(|_| self.rival.is_none())),
-            _ => Method::AllKeys,
-        };
-        Some(Comparison { method, until: Some(until) })
-    }
-
-    fn plan_trail(&self) -> Option<Comparison> {
-        let (earlier, later) = (self.trail()?.checksum?, self.reported_progress()?.1?);
-        let method = Method::Checksum { after: earlier.through, expected: later.sum - earlier.sum };
-        let has_advanced = later.chain == earlier.chain && later.through > earlier.through;
-        has_advanced.then_some(Comparison { method, until: Some(later.through) })
-    }
-
-    /// Returns the revision up to which a standby compares, and the writer's checksum there.
-    pub(crate) fn reported_progress(&self) -> Option<(Revision, Option<DeltaChecksum>)> {
-        let report = self.current_report().filter(|report| report.epoch == self.epoch())?;
-        let backed_up = report.backed_up.filter(|_| self.listed_revision().is_some())?;
-        let checksum = report.checksum.filter(|checksum| checksum.through <= backed_up);
-        Some((checksum.map_or(backed_up, |checksum| checksum.through), checksum))
-    }
-
-    fn cheapest_method(&self, reported: Option<DeltaChecksum>) -> Method {
-        let Some(Knowledge { claim, verdict: Verdict::Proved(proof), .. }) = self.knowledge() else {
-            return Method::AllKeys;
-        };
-
-        match (proof.checksum, reported) {
-            (Some(earlier), Some(later)) if earlier.chain == later.chain => {
-                Method::Checksum { after: proof.revision, expected: later.sum - earlier.sum }
-            }
-            _ => Method::Deltas { claim: *claim, after: proof.revision },
+            _ if self.rival.is_some() => Some(Comparison::LastBackup),
+            Some(reported) => (proved != Some(reported)).then_some(Comparison::Reported(reported)),
+            None => proved.is_none().then_some(Comparison::LastBackup),
         }
     }
 
@@ -350,8 +339,7 @@ impl Agent {
 
     fn campaign_delay(&self) -> Duration {
         let has_seen_others = self.connection.as_ref().is_some_and(|connection| connection.witness.is_some());
-        let has_proof = matches!(self.verdict_on(self.epoch()), Some(Verdict::Proved(_)));
-        if has_seen_others && !has_proof { UNPROVED_DELAY } else { Duration::ZERO }
+        if has_seen_others && !self.has_proof() { UNPROVED_DELAY } else { Duration::ZERO }
     }
 
     /// A writer whose snapshots fail still writes deltas, so it yields only to a standby that is likely to do better.
@@ -367,7 +355,7 @@ impl Agent {
         let failed_at = snapshot_failure.map(|failure| failure.at).max(open_failed_at);
         let has_failed_recently = failed_at.is_some_and(|at| world.now.since(at) < VOLUNTEER_DELAY);
 
-        // A comparison and a verification each need one copy of the database.
+        // A verification needs one copy of the database.
         let has_space = world.etcd.space.as_ref().is_some_and(|size| world.free_bytes > Some(size.value.file_bytes));
         let can_work = has_space && self.unreadable_reason().is_none();
         if can_work && !has_failed_recently { Handover::Accept } else { Handover::Abstain }

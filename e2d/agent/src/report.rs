@@ -1,10 +1,10 @@
 //! What the writer tells the standbys. It is stored with the lease, unencrypted.
 
-use e2d_core::base::id::{ClusterId, Digest, Epoch, MemberId, Nonce, Revision};
+use e2d_core::base::id::{ClusterId, Epoch, MemberId, Revision};
+use e2d_core::state::checksum::Checksum;
 use e2d_core::state::epoch_log::Position;
 use serde::{Deserialize, Serialize};
 use std::fmt::Display;
-use std::ops::{AddAssign, Sub};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Problem {
@@ -30,8 +30,9 @@ pub struct Report {
     /// Set only while the writer is backing up an etcd that has just answered it.
     #[serde(default)]
     pub source: Option<Source>,
+    /// The last state that the writer has backed up. 0.4.0 and older releases report none.
     #[serde(default)]
-    pub checksum: Option<DeltaChecksum>,
+    pub checkpoint: Option<Checkpoint>,
 }
 
 impl Report {
@@ -52,52 +53,9 @@ pub struct Source {
     pub position: Position,
 }
 
-/// The running checksum of a writer's deltas. The difference between two of one chain covers the revisions between them,
-/// so a standby can compare those with its own etcd without a request to the store.
+/// The checksum of all keys at one revision.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct DeltaChecksum {
-    /// Identifies one session's unbroken chain of deltas.
-    pub chain: Nonce,
-    pub through: Revision,
-    pub sum: Checksum,
-}
-
-/// The wrapping sum of the hashes of some changes.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(from = "Nonce", into = "Nonce")]
-pub struct Checksum(u128);
-
-impl Checksum {
-    /// Hashes one change: its key and its value in etcd's database.
-    #[must_use]
-    pub fn of(key: &[u8], value: &[u8]) -> Self {
-        let Digest(digest) = Digest::of(&[&Digest::of(value).0, key].concat());
-        Self(digest.first_chunk().copied().map_or(0, u128::from_be_bytes))
-    }
-}
-
-impl AddAssign for Checksum {
-    fn add_assign(&mut self, other: Self) {
-        self.0 = self.0.wrapping_add(other.0);
-    }
-}
-
-impl Sub for Checksum {
-    type Output = Self;
-
-    fn sub(self, other: Self) -> Self {
-        Self(self.0.wrapping_sub(other.0))
-    }
-}
-
-impl From<Nonce> for Checksum {
-    fn from(hexadecimal: Nonce) -> Self {
-        Self(hexadecimal.0)
-    }
-}
-
-impl From<Checksum> for Nonce {
-    fn from(checksum: Checksum) -> Self {
-        Self(checksum.0)
-    }
+pub struct Checkpoint {
+    pub revision: Revision,
+    pub checksum: Checksum,
 }

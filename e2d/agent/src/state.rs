@@ -1,17 +1,18 @@
 //! What an agent knows.
 
-use crate::continuity::{Comparison, Discontinuity, Knowledge, Proof, Trail, Verdict};
+use crate::continuity::{Comparison, Discontinuity, Knowledge, Verdict};
 use crate::lease::{Election, Holder};
 use crate::revisions::Revisions;
-use crate::{DeltaChecksum, Problem, Report, Source};
+use crate::{Checkpoint, HashRound, Problem, Report, Source};
 use e2d_core::base::id::{ClusterId, Epoch, MemberId, NodeId, Nonce, Revision};
 use e2d_core::base::time::Moment;
 use e2d_core::decision::action::Kind;
 use e2d_core::decision::report;
-use e2d_core::observe::{AgentRole, Gate, LocalNode, Policy, Process, Seen, World};
+use e2d_core::observe::{AgentRole, BackupComparison, Gate, LocalNode, Policy, Process, Seen, StoredBranches, World};
 use e2d_core::plan::deltas;
 use e2d_core::protocol::audit;
 use e2d_core::protocol::backlog::Backlog;
+use e2d_core::state::branches::Branch;
 use e2d_core::state::epoch_log::Position;
 use e2d_core::state::lineage::Lineage;
 use e2d_core::state::local_state::{Identity, SavedClusterState, State};
@@ -77,7 +78,6 @@ pub struct Agent {
     pub(crate) saved_rival: Option<Rival>,
 
     pub(crate) session: Option<Session>,
-    pub(crate) chains: u64,
     pub(crate) is_pruning: bool,
     pub(crate) unfinished_snapshot: Option<UnfinishedSnapshot>,
     /// Whether an operator waits for a snapshot to start.
@@ -97,6 +97,7 @@ pub(crate) struct Connection {
     /// The latest linearizable poll.
     pub(crate) position: Option<Seen<Position>>,
     pub(crate) revisions: Revisions,
+    pub(crate) hashes: HashRound,
     pub(crate) backlog: Backlog,
     /// The last epoch that had this etcd's writes. The backlog says nothing about a later one.
     pub(crate) confirmed_epoch: Option<Epoch>,
@@ -135,7 +136,7 @@ pub(crate) struct Stored {
 }
 
 /// The work that precedes a session. One runs at a time, and it ends with its connection.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Task {
     pub(crate) connected_at: Moment,
     pub(crate) started_at: Moment,
@@ -143,24 +144,31 @@ pub(crate) struct Task {
     pub(crate) epoch: Epoch,
     /// The term in which it started.
     pub(crate) term: Option<u64>,
-    /// `None` while an epoch is begun.
-    pub(crate) comparison: Option<Comparison>,
-    /// The writer's checksum at the revision that is compared.
-    pub(crate) checksum: Option<DeltaChecksum>,
+    pub(crate) work: Work,
 }
 
 #[derive(Clone, Debug)]
+pub(crate) enum Work {
+    Compare(Comparison),
+    BeginEpoch(Box<BackupComparison>),
+    BeginBranch(Box<Start>, Branch),
+}
+
+/// The next step towards a session.
+#[derive(Clone, Debug)]
 pub(crate) enum Opening {
-    NewEpoch {
-        why: Discontinuity,
-        continues_previous: bool,
-    },
-    /// `began` says why this agent has just begun the epoch.
-    Session {
-        lineage: Box<Lineage>,
-        proof: Proof,
-        began: Option<String>,
-    },
+    NewEpoch { why: Discontinuity, continues_previous: bool, comparison: Box<BackupComparison> },
+    NewBranch(Box<Start>),
+    Session { start: Box<Start>, branch: Branch, record: StoredBranches },
+}
+
+/// Where a session's backups start.
+#[derive(Clone, Debug)]
+pub(crate) struct Start {
+    pub(crate) lineage: Lineage,
+    pub(crate) comparison: BackupComparison,
+    /// The last backup. `None` if this agent has just begun the epoch.
+    pub(crate) checkpoint: Option<Checkpoint>,
 }
 
 /// Consecutive attempts that could neither continue an epoch nor begin one.
@@ -178,13 +186,16 @@ pub(crate) struct Session {
     pub(crate) term: u64,
     pub(crate) claim: Nonce,
     pub(crate) started_at: Moment,
-    pub(crate) proof: Proof,
+    /// The revision of the last backup when the session began, and etcd's at that time.
+    pub(crate) compared: Revision,
+    pub(crate) etcd_at_start: Revision,
     /// The revision up to which the last successful audit checked the backups.
     pub(crate) audited: Option<Seen<Revision>>,
     pub(crate) has_audit_failed: bool,
-    /// The highest revision that it found in two deltas.
-    pub(crate) overlap: Option<Revision>,
-    pub(crate) checksum: Option<DeltaChecksum>,
+    /// Whether an audit has found backups beyond those that this session has compared or written.
+    pub(crate) has_unknown_backups: bool,
+    /// The last state that this session has compared, uploaded or audited.
+    pub(crate) checkpoint: Option<Checkpoint>,
     pub(crate) running: BTreeSet<Kind>,
     pub(crate) can_drill: bool,
 }
@@ -235,7 +246,6 @@ impl Agent {
             saved_rival: rival.clone(),
             rival,
             session: None,
-            chains: 0,
             is_pruning: false,
             unfinished_snapshot: None,
             is_snapshot_requested: false,
@@ -299,11 +309,10 @@ impl Agent {
         self.knowledge().filter(|known| known.epoch == epoch).map(|known| &known.verdict)
     }
 
-    pub(crate) fn trail(&self) -> Option<Trail> {
-        match self.verdict_on(self.epoch())? {
-            Verdict::Unprovable(trail) => Some(*trail),
-            _ => None,
-        }
+    /// Returns whether this standby's last comparison found that etcd has the current epoch's history.
+    #[must_use]
+    pub fn has_proof(&self) -> bool {
+        matches!(self.verdict_on(self.epoch()), Some(Verdict::Proved(_)))
     }
 
     /// Returns the rival, unless the operator has consented to replacing the store's current epoch.
@@ -353,6 +362,15 @@ impl Agent {
         }
         let view = &self.world.store.as_ref()?.value;
         view.closed.iter().find(|snapshot| snapshot.epoch == self.epoch()).map(|snapshot| snapshot.why.as_str())
+    }
+
+    /// Returns the last revision at which a majority of the voters had the connected member's keyspace hash.
+    #[must_use]
+    pub fn quorum_revision(&self) -> Option<Revision> {
+        match self.connection.as_ref()?.hashes {
+            HashRound::Confirmed(revision) => Some(revision),
+            HashRound::Pending | HashRound::Undecided | HashRound::Outvoted => None,
+        }
     }
 
     /// Returns the member whose keys were found to differ from the backups and from another member's.

@@ -21,6 +21,7 @@ use crate::engine::Engine;
 use crate::engine::replica::Replicator;
 use crate::http::{self, Endpoints, ServerState};
 use crate::source::Connection;
+use crate::status::proof::Proof;
 use crate::store;
 use driver::Driver;
 use e2d_agent::Problem;
@@ -58,6 +59,7 @@ struct Context {
     /// Makes the observer drop its connection, and check etcd and the store again.
     reconnect: Notify,
     avoided_member: watch::Sender<Option<MemberId>>,
+    proof: watch::Sender<Option<Proof>>,
 }
 
 /// Runs the agent until it is stopped, or finds at startup that it is misconfigured.
@@ -142,6 +144,7 @@ impl Context {
             connection: watch::Sender::new(None),
             reconnect: Notify::new(),
             avoided_member: watch::Sender::new(None),
+            proof: watch::Sender::new(None),
         })
     }
 }
@@ -164,10 +167,11 @@ async fn listen(context: &Context, service: AdminService) -> Result<(), Failure>
     }
 
     let keys = AgentKeys { connection: context.connection.subscribe(), allow_writes: config.allow_writes };
-    let socket = admin::serve_agent(&config.site.socket(), service, keys).await.map_err(|error| {
-        Failure::with_hint(Exit::TryAgain, error, "check whether another e2d is using this data directory")
-            .reason(Code::ListenFailed)
-    })?;
+    let socket =
+        admin::serve_agent(&config.site.socket(), service, keys, context.proof.subscribe()).await.map_err(|error| {
+            Failure::with_hint(Exit::TryAgain, error, "check whether another e2d is using this data directory")
+                .reason(Code::ListenFailed)
+        })?;
     tokio::spawn(socket);
     Ok(())
 }

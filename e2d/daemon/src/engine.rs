@@ -11,7 +11,7 @@ pub(crate) mod bucket_rules;
 pub(crate) mod delta_writer;
 pub(crate) mod drill;
 pub(crate) mod health;
-mod live_checksums;
+pub(crate) mod live_checksums;
 pub(crate) mod pace;
 pub(crate) mod poller;
 pub(crate) mod progress;
@@ -81,7 +81,7 @@ pub(crate) struct Engine {
     /// Cancelled by a driver that waits for the last delta before it exits.
     pub(crate) stopping: CancellationToken,
     auditor: Arc<Auditor>,
-    checksums: LiveChecksums,
+    pub(crate) checksums: LiveChecksums,
     /// Keeps the listing cursors between prunes.
     pruner: Mutex<Pruner>,
 }

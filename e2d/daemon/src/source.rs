@@ -7,7 +7,6 @@
 
 mod agreement;
 mod auth;
-mod change_sums;
 pub(crate) mod continuity;
 mod error;
 mod member;
@@ -21,14 +20,14 @@ pub(crate) use transport::certificates;
 
 use crate::code::Code;
 use crate::config::agent::SourceConfig;
-use change_sums::ChangeSums;
+use e2d_agent::HashRound;
 use e2d_core::base::id::{ClusterId, MemberId, Revision};
 use e2d_core::state::epoch_log::Position;
 use e2d_etcd::client::{Client, Consistency, Status};
 use futures_util::future::join_all;
 use member::Member;
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::AtomicBool;
 use tokio::sync::watch;
 use tokio_util::task::AbortOnDropHandle;
 
@@ -42,9 +41,10 @@ struct Shared {
     quota_bytes: u64,
     member: Member,
     highest_revision: watch::Sender<Revision>,
-    change_sums: Arc<ChangeSums>,
+    /// Whether the engine's running checksum is that of this connection's etcd.
+    is_tracked: AtomicBool,
     objections: Arc<agreement::Objections>,
-    _tasks: [AbortOnDropHandle<()>; 2],
+    _monitor: AbortOnDropHandle<()>,
 }
 
 pub(crate) struct Observation {
@@ -52,8 +52,7 @@ pub(crate) struct Observation {
     pub(crate) status: Status,
     pub(crate) members: Vec<e2d_etcd::client::Member>,
     pub(crate) quota_bytes: u64,
-    /// Whether most voters have been found to have other keys, since the last observation.
-    pub(crate) is_outvoted: bool,
+    pub(crate) hashes: HashRound,
 }
 
 impl Observation {
@@ -88,19 +87,14 @@ pub(crate) async fn connect(config: &SourceConfig, avoided: Option<MemberId>) ->
     let objections = Arc::new(agreement::Objections::default());
     let monitor = tokio::spawn(agreement::monitor(config.clone(), member.clone(), survey.members, objections.clone()));
 
-    let highest_revision = watch::Sender::new(Revision(0));
-    let change_sums = Arc::new(ChangeSums::new(member.client.clone()));
-    let read_ahead = tokio::spawn(change_sums.clone().follow(highest_revision.subscribe()));
-    let tasks = [monitor, read_ahead].map(AbortOnDropHandle::new);
-
     Ok(Connection(Arc::new(Shared {
         config: config.clone(),
         quota_bytes: metrics::quota_bytes(config, &member).await,
         member,
-        highest_revision,
-        change_sums,
+        highest_revision: watch::Sender::new(Revision(0)),
+        is_tracked: AtomicBool::new(false),
         objections,
-        _tasks: tasks,
+        _monitor: AbortOnDropHandle::new(monitor),
     })))
 }
 
@@ -122,9 +116,11 @@ impl Connection {
         self.0.member.status.member
     }
 
-    /// Stops reading etcd's changes for the next comparison, which a writer does not make.
-    pub(crate) fn stop_reading_ahead(&self) {
-        self.0.change_sums.stop();
+    /// Starts a new comparison of the members' keyspace hashes, which later observations report.
+    pub(crate) fn compare_hashes(&self) {
+        if self.0.config.endpoints.len() > 1 {
+            self.0.objections.hashes.send_replace(HashRound::Pending);
+        }
     }
 
     /// Connects to each endpoint that may be another member. An entry is `None` if it does not serve this cluster.
@@ -166,7 +162,7 @@ impl Connection {
         }
 
         let members = member.retry(|| member.client.members(Consistency::Local)).await?;
-        let is_outvoted = objections.is_outvoted.swap(false, Ordering::Relaxed);
-        Ok(Observation { status, members, quota_bytes: self.0.quota_bytes, is_outvoted })
+        let hashes = *objections.hashes.borrow();
+        Ok(Observation { status, members, quota_bytes: self.0.quota_bytes, hashes })
     }
 }

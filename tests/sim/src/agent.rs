@@ -75,6 +75,8 @@ enum Link {
     Slow,
     /// Writes arrive, but their replies do not.
     LosesReplies,
+    /// Deltas arrive after their writer's lease has expired.
+    HoldsDeltas,
     Down,
 }
 
@@ -184,6 +186,11 @@ impl Sim {
     fn transfer_time(&mut self, host: usize) -> Duration {
         let factor = if self.hosts[host].link == Link::Slow { 4.0 } else { 1.0 };
         self.setup.transfer_time.mul_f64(factor * self.rng.random_range(0.8..1.2))
+    }
+
+    /// Returns how long it takes to read all of a member's keys.
+    fn scan_time(&self) -> Duration {
+        self.setup.transfer_time / 4
     }
 
     fn is(&self, mutant: Mutant) -> bool {

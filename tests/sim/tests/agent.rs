@@ -66,13 +66,16 @@ fn regression_seeds_pass() {
 fn every_mutant_breaks_its_guarantee() {
     for (mutant, _) in Mutant::ALL {
         let expected = match mutant {
-            Mutant::RivalForgottenOnRestart => "S30:",
+            Mutant::RivalForgottenOnRestart | Mutant::WriterMayBeBehind => "S30:",
+            Mutant::HashesAreNotCompared | Mutant::SnapshotsAreNotProved => "S32:",
             Mutant::DeltasAwaitSnapshot | Mutant::UploadsMeanHealth => "S25:",
-            Mutant::OneMemberDecides | Mutant::EpochStartsUnknown | Mutant::UnreachableReplicaIsEmpty => "S28:",
+            Mutant::BranchesAreIgnored
+            | Mutant::OneMemberDecides
+            | Mutant::EpochStartsUnknown
+            | Mutant::UnreachableReplicaIsEmpty => "S28:",
             Mutant::DeltasResumeAtSnapshot => "T18:",
             Mutant::EveryGapIsKept | Mutant::PruningNeedsLease => "bounds:",
             Mutant::SlowRenewalCancelsSnapshot
-            | Mutant::DrillAsksOwnMember
             | Mutant::RevisionsRiseAcrossEpochs
             | Mutant::EpochForgottenOnRestart
             | Mutant::EmptiedStoreStartsLineage => "liveness:",

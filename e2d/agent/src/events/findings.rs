@@ -1,11 +1,10 @@
-//! Draws the conclusions from a comparison of etcd with the backups, and from the start of an epoch.
+//! Draws the conclusions from a comparison of etcd with the backups, and from the start of an epoch or a branch.
 
-use crate::continuity::{
-    Compared, Comparison, Discontinuity, Finding, Knowledge, Method, Proof, StoredEpoch, Trail, Verdict,
-};
-use crate::state::{Agent, OpenFailure, Opening, Suspect, Task};
-use crate::{Code, DeltaChecksum, Problem};
-use e2d_core::base::id::{Nonce, Revision};
+use crate::continuity::{Compared, Comparison, Discontinuity, Finding, Knowledge, StoredEpoch, Verdict};
+use crate::state::{Agent, OpenFailure, Opening, Start, Suspect, Task, Work};
+use crate::{Checkpoint, Code, Problem};
+use e2d_core::base::id::Revision;
+use e2d_core::observe::{self, BackupComparison, StoredBranches};
 use e2d_core::state::lineage::Lineage;
 use std::time::Duration;
 
@@ -22,138 +21,95 @@ const MAX_RETRY_DELAY: Duration = Duration::from_mins(5);
 impl Agent {
     /// Records the result of [`Step::Compare`](crate::Step::Compare). Returns why a writer cannot start, if it cannot.
     pub fn on_compared(&mut self, result: Result<Compared, Problem>) -> Option<Problem> {
-        let task = self.task.take().filter(|task| Some(task.connected_at) == self.connected_at())?;
-        let comparison = task.comparison?;
-        let term = task.term.filter(|_| comparison.until.is_none() && task.term == self.election.term());
+        let task = self.finish_task()?;
+        let Work::Compare(comparison) = task.work else { return None };
+        let term = task.term.filter(|_| task.term == self.election.term());
 
-        let Compared { stored, finding } = match result {
+        let mut compared = match result {
             Ok(compared) => compared,
             Err(problem) => {
                 // A proof outlives an outage.
-                if comparison.method == Method::AllKeys {
-                    self.learn(None, Verdict::Undecided(problem.clone()));
-                } else if let Some(trail) = self.trail() {
-                    self.learn(None, Verdict::Unprovable(Trail { checksum: None, ..trail }));
+                if !matches!(self.verdict_on(task.epoch), Some(Verdict::Proved(_))) {
+                    self.learn(&task, None, Verdict::Undecided(problem.clone()));
                 }
-                self.schedule_comparison(task, delay_after_error);
+                self.schedule_comparison(&task, delay_after_error);
                 return term.map(|_| self.fail_to_open(problem));
             }
         };
-
-        if let (Method::Checksum { .. }, Some(trail), Some(until)) = (comparison.method, self.trail(), comparison.until)
-        {
-            self.on_trail_compared(task, trail, until, &finding);
-            return None;
+        if let Some(why) = self.known_break_of(compared.stored.as_ref()) {
+            compared.finding = Finding::Broken(why);
         }
 
-        match self.with_known_break(finding, stored.as_ref()) {
-            Finding::Continues(revision) => self.on_continuous(task, comparison, stored, revision, term),
-            Finding::ChangesUnavailable => {
-                let matched = match self.verdict_on(self.epoch()) {
-                    Some(Verdict::Proved(proof)) => self.matched_chain(proof.checksum),
-                    _ => None,
-                };
-                self.learn(None, Verdict::Unprovable(Trail { checksum: None, matched }));
-                self.postpone_comparison(task);
+        match compared.finding.clone() {
+            Finding::Continues(checkpoint) => {
+                self.on_continuous(&task, &compared, checkpoint, term);
+                None
             }
-            Finding::ChangesDiffer => self.connection.as_mut()?.knowledge = None,
             Finding::Outvoted => {
                 let problem = self.suspect_member(true)?;
-                return term.map(|_| self.fail_to_open(problem));
+                term.map(|_| self.fail_to_open(problem))
+            }
+            Finding::Broken(Discontinuity::Compacted(_)) if comparison != Comparison::LastBackup => {
+                let message = "etcd has compacted the revision of the writer's last report; waiting for a later one";
+                self.learn(&task, None, Verdict::Undecided(Problem::new(Code::ContinuityUnknown, message)));
+                self.schedule_comparison(&task, delay_after_error);
+                None
             }
             Finding::Broken(why) => {
-                self.postpone_comparison(task);
-                return self.on_broken(why, stored.as_ref(), term);
+                self.postpone_comparison(&task);
+                self.on_broken(&task, &compared, why, term)
             }
         }
-        None
     }
 
-    fn on_trail_compared(&mut self, task: Task, trail: Trail, until: Revision, finding: &Finding) {
-        let verdict = match finding {
-            Finding::Continues(_) => {
-                Verdict::Unprovable(Trail { checksum: task.checksum, matched: self.matched_chain(task.checksum) })
-            }
-            Finding::ChangesUnavailable => Verdict::Unprovable(Trail { checksum: None, ..trail }),
-            _ => Verdict::Broken(Discontinuity::Diverged(until)),
-        };
-        self.learn(None, verdict);
-
-        // An agent of this etcd has replaced the rival's epoch. In an emptied store, its number can be lower.
-        let is_replaced = self.rival.as_ref().is_some_and(|rival| rival.epoch != self.epoch());
-        let has_matched = matches!(finding, Finding::Continues(_)) && self.matched_chain(task.checksum).is_some();
-        if has_matched && is_replaced && self.rival_evidence().is_none() {
-            self.rival = None;
-        }
+    /// Returns the task that has ended, unless its connection has too.
+    fn finish_task(&mut self) -> Option<Task> {
+        self.task.take().filter(|task| Some(task.connected_at) == self.connected_at())
     }
 
-    /// Returns the chain of a checksum that etcd has matched, unless a copy would have matched it too.
-    fn matched_chain(&self, checksum: Option<DeltaChecksum>) -> Option<Nonce> {
-        checksum.filter(|checksum| Some(checksum.through) > self.first_revision()).map(|checksum| checksum.chain)
+    fn known_break_of(&self, stored: Option<&StoredEpoch>) -> Option<Discontinuity> {
+        let (claim, why) = self.known_break.as_ref()?;
+        (*claim == stored?.lineage.claim.nonce).then(|| why.clone())
     }
 
-    fn first_revision(&self) -> Option<Revision> {
-        self.connection.as_ref()?.revisions.first()
-    }
-
-    fn with_known_break(&self, finding: Finding, stored: Option<&StoredEpoch>) -> Finding {
-        match (&self.known_break, stored) {
-            (Some((claim, why)), Some(stored)) if *claim == stored.lineage.claim.nonce => Finding::Broken(why.clone()),
-            _ => finding,
-        }
-    }
-
-    fn on_continuous(
-        &mut self,
-        task: Task,
-        comparison: Comparison,
-        stored: Option<StoredEpoch>,
-        revision: Revision,
-        term: Option<u64>,
-    ) {
-        let all_keys_at = match self.knowledge().map(|known| &known.verdict) {
-            Some(Verdict::Proved(earlier)) if comparison.method != Method::AllKeys => earlier.all_keys_at,
-            _ => Some(revision),
-        };
-        let checksum = task.checksum.filter(|checksum| checksum.through == revision);
-        let proof = Proof { revision, all_keys_at, checksum };
-        self.learn(stored.as_ref(), Verdict::Proved(proof));
-
-        if let Some(connection) = &mut self.connection {
-            // If etcd compacts to its latest revision, every proof is lost soon.
-            if comparison.method != Method::AllKeys {
-                connection.fruitless_comparisons = 0;
-            }
-            if comparison.method == Method::AllKeys
-                && self.suspect.is_some_and(|known| known.member == connection.member)
-            {
-                self.suspect = None;
-            }
+    fn on_continuous(&mut self, task: &Task, compared: &Compared, checkpoint: Checkpoint, term: Option<u64>) {
+        self.learn(task, compared.stored.as_ref(), Verdict::Proved(checkpoint));
+        let Some(connection) = &mut self.connection else { return };
+        self.suspect.take_if(|suspect| suspect.member == connection.member);
+        if self.rival.is_none() {
+            connection.fruitless_comparisons = 0;
         }
 
         // A restored copy has the same keys until either etcd is written to.
-        let Some(stored) = stored else { return };
-        let is_recent = Some(revision) >= self.first_revision();
+        let Some(stored) = &compared.stored else { return };
+        let is_recent = Some(checkpoint.revision) >= connection.revisions.first();
         let is_later_epoch = self.rival.as_ref().is_some_and(|rival| rival.epoch < stored.lineage.epoch);
-        if (is_recent || is_later_epoch) && self.may_follow(&stored) && self.rival_evidence().is_none() {
+        if (is_recent || is_later_epoch) && self.may_follow(stored) && self.rival_evidence().is_none() {
             self.rival = None;
         } else if self.rival.is_some() {
             self.postpone_comparison(task);
         }
 
-        if let Some(term) = term {
-            self.opening = Some((term, Opening::Session { lineage: stored.lineage, proof, began: None }));
-        }
+        let comparison = backup_comparison(compared, observe::Finding::Equal(checkpoint.revision));
+        let start = Start { lineage: (*stored.lineage).clone(), comparison, checkpoint: Some(checkpoint) };
+        self.opening = term.map(|term| (term, Opening::NewBranch(Box::new(start))));
     }
 
-    fn on_broken(&mut self, why: Discontinuity, stored: Option<&StoredEpoch>, term: Option<u64>) -> Option<Problem> {
+    fn on_broken(
+        &mut self,
+        task: &Task,
+        compared: &Compared,
+        why: Discontinuity,
+        term: Option<u64>,
+    ) -> Option<Problem> {
+        let stored = compared.stored.as_ref();
         let is_gap = why.is_gap() && stored.is_some_and(|stored| self.may_follow(stored));
-        let verdict = match why {
-            Discontinuity::Compacted(_) if is_gap => Verdict::Unprovable(self.trail().unwrap_or_default()),
-            _ if is_gap => Verdict::Undecided(Problem::new(Code::ContinuityUnknown, why.to_string())),
-            _ => Verdict::Broken(why.clone()),
+        let verdict = if is_gap {
+            Verdict::Undecided(Problem::new(Code::ContinuityUnknown, why.to_string()))
+        } else {
+            Verdict::Broken(why.clone())
         };
-        self.learn(stored, verdict);
+        self.learn(task, stored, verdict);
         let term = term?;
 
         let attempts = self.open_failure.as_ref().map_or(0, |failure| failure.count);
@@ -164,7 +120,8 @@ impl Agent {
         }
 
         let continues_previous = is_gap && self.rival.is_none();
-        self.opening = Some((term, Opening::NewEpoch { why, continues_previous }));
+        let comparison = Box::new(backup_comparison(compared, observe::Finding::Empty));
+        self.opening = Some((term, Opening::NewEpoch { why, continues_previous, comparison }));
         None
     }
 
@@ -175,25 +132,20 @@ impl Agent {
         cluster == Some(stored.lineage.cluster_id()) && is_plausible
     }
 
-    /// Records a verdict on the `stored` epoch, or else on the one that was last known.
-    pub(crate) fn learn(&mut self, stored: Option<&StoredEpoch>, verdict: Verdict) {
-        let compared = stored.map(|stored| (stored.lineage.claim.nonce, stored.lineage.epoch));
-        let listed = self.world.state.place.map(|membership| (membership.claim, membership.epoch));
-        let known = self.knowledge().map(|known| (known.claim, known.epoch));
-        let is_about_listed = matches!(verdict, Verdict::Undecided(_) | Verdict::Broken(_));
-
-        let subject = compared.or(if is_about_listed { listed } else { known });
+    /// Records a verdict on the `stored` epoch, or else on the one that was current when the task started.
+    fn learn(&mut self, task: &Task, stored: Option<&StoredEpoch>, verdict: Verdict) {
+        let epoch = stored.map_or(task.epoch, |stored| stored.lineage.epoch);
         if let Some(connection) = &mut self.connection {
-            connection.knowledge = subject.map(|(claim, epoch)| Knowledge { claim, epoch, verdict });
+            connection.knowledge = Some(Knowledge { epoch, verdict });
         }
     }
 
-    fn postpone_comparison(&mut self, task: Task) {
+    fn postpone_comparison(&mut self, task: &Task) {
         self.schedule_comparison(task, Duration::max);
     }
 
     /// `choose_delay` gets the exponential backoff, and the idle time that the comparison's duration calls for.
-    fn schedule_comparison(&mut self, task: Task, choose_delay: fn(Duration, Duration) -> Duration) {
+    fn schedule_comparison(&mut self, task: &Task, choose_delay: fn(Duration, Duration) -> Duration) {
         let (now, epoch) = (self.world.now, task.epoch);
         let Some(connection) = &mut self.connection else { return };
         if connection.compare_at.0 != epoch {
@@ -205,12 +157,6 @@ impl Agent {
         let delay = choose_delay(backoff, idle_time).min(MAX_COMPARE_DELAY);
         connection.fruitless_comparisons = connection.fruitless_comparisons.saturating_add(1);
         connection.compare_at = (epoch, now + delay);
-    }
-
-    /// Records that most voters have other keys than the connected member. The next connection then shows whether the
-    /// backups have the corrupt ones.
-    pub fn on_member_outvoted(&mut self) {
-        self.suspect_member(true);
     }
 
     /// Leaves the connected member for another one.
@@ -231,17 +177,34 @@ impl Agent {
 
     /// Records the result of [`Step::BeginEpoch`](crate::Step::BeginEpoch).
     pub fn on_epoch_begun(&mut self, result: Result<Lineage, Problem>) {
-        let Some(task) = self.task.take().filter(|task| Some(task.connected_at) == self.connected_at()) else { return };
-        match (result, task.term) {
-            (Ok(lineage), Some(term)) => {
-                let began = lineage.claim.evidence.first().cloned();
-                let proof = Proof { revision: Revision(0), all_keys_at: None, checksum: None };
-                self.opening = Some((term, Opening::Session { lineage: Box::new(lineage), proof, began }));
+        let Some(Task { work: Work::BeginEpoch(comparison), term: Some(term), .. }) = self.finish_task() else {
+            return;
+        };
+        match result {
+            Ok(lineage) => {
+                let start = Start { lineage, comparison: *comparison, checkpoint: None };
+                self.opening = Some((term, Opening::NewBranch(Box::new(start))));
             }
-            (Ok(_), None) => {}
-            (Err(problem), _) => drop(self.fail_to_open(problem)),
+            Err(problem) => drop(self.fail_to_open(problem)),
         }
     }
+
+    /// Records the result of [`Step::BeginBranch`](crate::Step::BeginBranch).
+    pub fn on_branch_begun(&mut self, result: Result<StoredBranches, Problem>) {
+        let Some(Task { work: Work::BeginBranch(start, branch), term: Some(term), .. }) = self.finish_task() else {
+            return;
+        };
+        match result {
+            Ok(record) => self.opening = Some((term, Opening::Session { start, branch, record })),
+            Err(problem) => drop(self.fail_to_open(problem)),
+        }
+    }
+}
+
+/// Describes a comparison as the core's rules for branches need it.
+fn backup_comparison(compared: &Compared, finding: observe::Finding) -> BackupComparison {
+    let etcd = compared.stored.as_ref().map_or(Revision(0), |stored| stored.etcd.revision);
+    BackupComparison::new(compared.record.clone(), finding, etcd, compared.highest_branch)
 }
 
 /// An error leaves a standby degraded, so it tries again sooner than after a comparison that only proved nothing.

@@ -1,11 +1,11 @@
 //! Derives the state that depends on several observations, and records the steps that are taken.
 
-use super::{EndCause, Step};
+use super::Step;
 use crate::assess::LIVE_POLLS;
-use crate::continuity::{Knowledge, Proof, Trail, Verdict};
+use crate::continuity::Verdict;
 use crate::lease::LEASE_DURATION;
-use crate::state::{Agent, Opening, Session, Task, UnfinishedSnapshot, Witness};
-use crate::{Report, Rival};
+use crate::state::{Agent, Opening, Session, Start, Task, UnfinishedSnapshot, Witness, Work};
+use crate::{HashRound, Report, Rival};
 use e2d_core::decision::action::Kind;
 use e2d_core::observe::AgentRole;
 use e2d_core::plan::{self as core, plan_backups};
@@ -15,7 +15,6 @@ use std::time::Duration;
 impl Agent {
     pub(super) fn refresh(&mut self) {
         self.follow_writer();
-        self.start_trail();
         if let Some(rival) = self.rival_evidence() {
             self.rival = Some(rival.clone());
         }
@@ -56,14 +55,6 @@ impl Agent {
         }
     }
 
-    fn start_trail(&mut self) {
-        let Some(trail) = self.trail().filter(|_| self.task.is_none()) else { return };
-        let Some((_, Some(reported))) = self.reported_progress() else { return };
-        if trail.checksum.is_none_or(|earlier| earlier.chain != reported.chain) {
-            self.learn(None, Verdict::Unprovable(Trail { checksum: Some(reported), ..trail }));
-        }
-    }
-
     /// Returns a writer that has backed up another etcd while this agent's etcd was running.
     pub(crate) fn rival_evidence(&self) -> Option<&Rival> {
         let connection = self.connection.as_ref()?;
@@ -101,18 +92,6 @@ impl Agent {
 
     pub(super) fn apply(&mut self, step: &Step) {
         let now = self.world.now;
-        let task = |comparison, checksum| {
-            let connected_at = self.connected_at()?;
-            Some(Task {
-                connected_at,
-                started_at: now,
-                epoch: self.epoch(),
-                term: self.election.term(),
-                comparison,
-                checksum,
-            })
-        };
-
         match step {
             Step::Reconnect => {
                 if let Some(connection) = self.connection.as_ref().filter(|connection| !connection.must_end) {
@@ -121,16 +100,20 @@ impl Agent {
                 self.forget_etcd();
             }
             Step::SaveRival(rival) => self.saved_rival.clone_from(rival),
-            Step::Compare(comparison) => {
-                self.task = task(Some(*comparison), self.reported_progress().and_then(|(_, checksum)| checksum));
-            }
+            Step::Compare(comparison) => self.start_task(Work::Compare(*comparison)),
             Step::BeginEpoch(_) => {
-                self.task = task(None, None);
-                self.opening = None;
+                if let Some((_, Opening::NewEpoch { comparison, .. })) = self.opening.take() {
+                    self.start_task(Work::BeginEpoch(comparison));
+                }
+            }
+            Step::BeginBranch(new) => {
+                if let Some((_, Opening::NewBranch(start))) = self.opening.take() {
+                    self.start_task(Work::BeginBranch(start, new.branch));
+                }
             }
             Step::CancelTask => self.task = None,
             Step::StartSession { .. } => self.start_session(),
-            Step::EndSession { why, cancels_snapshot } => self.end_session(*why, *cancels_snapshot),
+            Step::EndSession { cancels_snapshot, .. } => self.end_session(*cancels_snapshot),
             Step::Act { action, .. } => self.start_action(action.kind()),
             Step::Prune { .. } => self.is_pruning = true,
             Step::StopWriting { .. } => self.stop.iter_mut().for_each(|stop| stop.flushed_at = Some(now)),
@@ -138,53 +121,55 @@ impl Agent {
         }
     }
 
+    fn start_task(&mut self, work: Work) {
+        let (started_at, epoch, term) = (self.world.now, self.epoch(), self.election.term());
+        self.task = self.connected_at().map(|connected_at| Task { connected_at, started_at, epoch, term, work });
+    }
+
     fn start_session(&mut self) {
-        let Some((term, Opening::Session { lineage, proof, .. })) = self.opening.take() else { return };
+        let Some((term, Opening::Session { start, branch, record })) = self.opening.take() else { return };
+        let Start { lineage, comparison, checkpoint } = *start;
         let Some(connection) = &mut self.connection else { return };
         connection.witness = None;
         connection.knowledge = None;
+        connection.hashes = HashRound::Pending;
 
         self.session = Some(Session {
             connected_at: connection.at,
             term,
             claim: lineage.claim.nonce,
             started_at: self.world.now,
-            proof,
+            compared: comparison.finding.revision(),
+            etcd_at_start: comparison.etcd,
             audited: None,
             has_audit_failed: false,
-            overlap: None,
-            checksum: None,
+            has_unknown_backups: false,
+            checkpoint,
             running: BTreeSet::new(),
             can_drill: false,
         });
         (self.open_failure, self.known_break, self.rival) = (None, None, None);
 
         // Another agent may have written since this one did, and the failures were those of another session.
-        self.follow_epoch(Some(*lineage));
+        self.follow_epoch(Some(lineage));
         self.world.upkeep.recorded = None;
         self.world.record_begins = None;
         self.world.failures.clear();
         self.stored = None;
         self.request_store_poll();
+
+        self.world.enable_branches();
+        self.world.on_backups_compared(comparison, self.world.now);
+        self.world.on_branch_begun(&branch, record);
     }
 
-    fn end_session(&mut self, why: EndCause, cancels_snapshot: bool) {
-        let (epoch, written) = (self.epoch(), self.written_revision());
-        let Some(session) = self.session.take() else { return };
+    fn end_session(&mut self, cancels_snapshot: bool) {
+        self.session = None;
         self.world.etcd.auth = None;
         self.request_store_poll();
 
         if let Some(snapshot) = self.unfinished_snapshot.as_mut().filter(|_| cancels_snapshot) {
             snapshot.cancellations += 1;
-        }
-
-        // What this session has written is etcd's history, so a former writer needs no new comparison of all keys.
-        let is_same_epoch = self.world.state.place.is_some_and(|membership| membership.claim == session.claim);
-        if let (EndCause::LeaseEnded, Some(revision), Some(connection)) = (why, written, &mut self.connection)
-            && is_same_epoch
-        {
-            let verdict = Verdict::Proved(Proof { revision, checksum: None, ..session.proof });
-            connection.knowledge = Some(Knowledge { claim: session.claim, epoch, verdict });
         }
     }
 

@@ -26,7 +26,7 @@ impl Proofs for ProofsService {
     }
 }
 
-/// Returns `None` for an agent and for an older release too, which lack the service.
+/// Returns `None` for an older release too, which lacks the service.
 pub(crate) async fn fetch_proof(socket: &Utf8Path) -> Option<Proof> {
     let endpoint = Endpoint::from(Uri::from_static("http://e2d")).timeout(TIMEOUT);
     let mut client = ProofsClient::new(connect_endpoint(socket, endpoint).await.ok()?);

@@ -42,13 +42,14 @@ pub(crate) async fn serve_node(
     listen(path, service, None, Some(proof)).await
 }
 
-/// Like [`serve`], but reads and writes keys through the agent's connection.
+/// Like [`serve_node`], but reads and writes keys through the agent's connection.
 pub(crate) async fn serve_agent(
     path: &Utf8Path,
     service: AdminService,
     keys: AgentKeys,
+    proof: watch::Receiver<Option<Proof>>,
 ) -> Result<impl Future<Output = ()> + Send + use<>, ServeError> {
-    listen(path, service, Some(keys), None).await
+    listen(path, service, Some(keys), Some(proof)).await
 }
 
 async fn listen(

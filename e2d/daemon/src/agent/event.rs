@@ -12,6 +12,7 @@ use e2d_agent::continuity::{Compared, Comparison};
 use e2d_agent::lineage::Recorded;
 use e2d_core::base::time::Moment;
 use e2d_core::decision::action::Action;
+use e2d_core::observe::StoredBranches;
 use e2d_core::state::auth::AuthState;
 use e2d_etcd::programs::Alternatives;
 use e2d_terminal::exit::Failure;
@@ -38,6 +39,7 @@ pub(super) enum TaskResult {
     /// It includes the store as it was read.
     Compared(Comparison, Box<Result<(Compared, Option<Opened>), Problem>>),
     EpochBegun(Box<Result<Recorded, Problem>>),
+    BranchBegun(Result<StoredBranches, Problem>),
 }
 
 /// Each session has its own queue, so nothing that a session reports arrives after its end.

@@ -1,15 +1,18 @@
-//! The work before a session: comparing etcd with the backups, and beginning an epoch.
+//! The work before a session: comparing etcd with the backups.
 
 use super::{Context, allocator, observe, problem};
 use crate::agent_store::{AgentStoreError, Opened};
 use crate::engine::Engine;
 use crate::source::Connection;
-use crate::source::continuity::{self, Backups, changes};
-use e2d_agent::continuity::{Compared, Comparison, Finding, Method, StoredEpoch};
+use crate::source::continuity;
+use e2d_agent::continuity::{Compared, Comparison, Discontinuity, Finding, StoredEpoch};
 use e2d_agent::lineage::{Recorded, ReplicaLineage};
 use e2d_agent::{Code, Problem};
-use e2d_backup::catalogue;
+use e2d_backup::delta::Stream;
+use e2d_backup::restorable::LastBackup;
+use e2d_backup::{branches, catalogue};
 use e2d_core::state::epoch_log::Position;
+use e2d_core::state::lineage::Lineage;
 use e2d_support::error::chain;
 use std::time::Duration;
 
@@ -23,36 +26,51 @@ pub(super) async fn compare(
     comparison: Comparison,
     remembered: Option<Recorded>,
 ) -> Result<(Compared, Option<Opened>), Problem> {
-    let undecided = |error: &dyn std::error::Error| Problem::new(Code::ContinuityUnknown, chain(error));
-    if let (Method::Checksum { after, expected }, Some(until)) = (comparison.method, comparison.until) {
-        let finding = changes::compare_checksum(connection, after, until, expected).await;
-        return Ok((Compared { stored: None, finding: finding.map_err(|error| undecided(&error))? }, None));
+    let engine = &context.engine;
+    if let Comparison::Reported(reported) = comparison {
+        let finding = continuity::compare_reported(engine, connection, reported).await.map_err(undecided)?;
+        return Ok((finding.into(), None));
     }
 
     let mut opened = observe::open_store(context, connection).await.map_err(|error| store_problem(context, &error))?;
     let replica = if opened.epochs.is_empty() { read_replica(context).await } else { ReplicaLineage::None };
     opened.epochs.remember(replica, remembered);
 
-    let finding = match opened.epochs.current() {
-        Ok(current) => {
-            // A comparison of all keys should not add its peak to what earlier work has freed.
-            allocator::release_free_pages();
-            let Engine { store, keys, state_dir, .. } = &*context.engine;
-            let backups = Backups { store, keys, scratch: state_dir };
-            let finding = continuity::compare(connection, backups, current, comparison).await;
-            allocator::release_free_pages();
-            finding.map_err(|error| undecided(&error))?
+    let mut compared = match opened.epochs.current() {
+        Ok(current) => compare_epoch(engine, connection, current).await?,
+        Err(why) => {
+            let record = branches::read(&*engine.store).await.map_err(undecided)?;
+            Compared { record, ..Finding::Broken(why).into() }
         }
-        Err(why) => Finding::Broken(why),
     };
 
-    let mut stored = None;
     if let Some(latest) = opened.epochs.latest() {
         let position = last_position(context, latest).await.map_err(|error| store_problem(context, &error))?;
-        let etcd = connection.observe().await.map_err(|error| undecided(&error))?.position();
-        stored = Some(StoredEpoch { lineage: Box::new(latest.lineage.clone()), position, etcd });
+        let etcd = connection.observe().await.map_err(undecided)?.position();
+        compared.stored = Some(StoredEpoch { lineage: Box::new(latest.lineage.clone()), position, etcd });
     }
-    Ok((Compared { stored, finding }, Some(opened)))
+    Ok((compared, Some(opened)))
+}
+
+async fn compare_epoch(engine: &Engine, connection: &Connection, lineage: &Lineage) -> Result<Compared, Problem> {
+    let Engine { store, keys, .. } = engine;
+    let (base, _) = catalogue::newest(&**store, keys, lineage.lineage, lineage.epoch).await.map_err(undecided)?;
+    let last = Box::pin(LastBackup::find(store, keys, Stream::of(lineage))).await.map_err(undecided)?;
+
+    // A scan of all keys should not add its peak to what earlier work has freed.
+    allocator::release_free_pages();
+    let finding = match base {
+        Some(base) => continuity::compare_last_backup(engine, connection, &base, &last).await,
+        None => Ok(Finding::Broken(Discontinuity::NoSnapshot)),
+    };
+    allocator::release_free_pages();
+
+    let LastBackup { record, highest_branch, .. } = last;
+    Ok(Compared { record, highest_branch, ..finding.map_err(undecided)?.into() })
+}
+
+fn undecided(error: impl std::error::Error) -> Problem {
+    Problem::new(Code::ContinuityUnknown, chain(&error))
 }
 
 /// Returns etcd's position at the epoch's newest snapshot, or else at its start.

@@ -56,7 +56,7 @@ pub(super) struct Session {
 impl Session {
     /// Starts the tasks. They stay idle until the driver assigns them work.
     pub(super) fn start(context: Arc<Context>, connection: Connection) -> Self {
-        connection.stop_reading_ahead();
+        connection.compare_hashes();
 
         let engine = context.engine.clone();
         let connection = Arc::new(connection);

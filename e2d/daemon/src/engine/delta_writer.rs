@@ -17,7 +17,6 @@ use super::branch::stream_of;
 use super::progress::DeltaProgress;
 use super::{Engine, Etcd};
 use crate::code::Code;
-use e2d_agent::ChainBreak;
 use e2d_backup::delta;
 use e2d_core::base::id::Revision;
 use e2d_core::observe::World;
@@ -50,7 +49,6 @@ pub(crate) struct Recording {
     pub(crate) place: Membership,
     /// The revision that the stored backups already reach.
     pub(crate) from: Revision,
-    /// `None` for an agent, whose epochs separate its histories.
     pub(crate) branch: Option<BranchId>,
     /// Whether the deltas start at `from` because the history before it was discarded.
     is_new_history: bool,
@@ -89,9 +87,6 @@ pub(crate) async fn run(
     let mut beyond_deltas: Option<Recording> = None;
     let mut unreadable_since: Option<Instant> = None;
     let mut failing_since: Option<Instant> = None;
-
-    // An agent starts this task for each connection, and the next one may reach another history.
-    engine.forget_checksums().await;
 
     loop {
         let Some(recording) = *wanted.borrow_and_update() else {
@@ -143,34 +138,31 @@ pub(crate) async fn run(
         }
         let may_be_transient = unreadable_since.is_some_and(|since| since.elapsed() < UNREADABLE_GRACE);
 
-        let cause = match &end {
-            SessionEnd::Diverged(_, why) => ChainBreak::Diverged(why.clone()),
-            _ => ChainBreak::Gap,
-        };
         let is_gap = matches!(end, SessionEnd::Broken(..));
         let progress = match end {
             SessionEnd::Cancelled if wanted.has_changed().is_err() => return,
             SessionEnd::Cancelled => continue,
-            SessionEnd::Diverged(revision, _) if recording.branch.is_some() => DeltaProgress::Contradicted(revision),
-            SessionEnd::Unreadable(after, why) if may_be_transient => DeltaProgress::Stalled(after, why),
-            SessionEnd::Broken(after, why) | SessionEnd::Diverged(after, why) | SessionEnd::Unreadable(after, why) => {
-                match etcd.applied().await {
-                    Ok(current_revision) => {
-                        tracing::warn!(
-                            %after,
-                            why,
-                            reason = %Code::DeltaChainBroken,
-                            "delta chain is broken; a new snapshot is required"
-                        );
-
-                        let later_end = if is_gap { end_of_later_chain(&engine, recording, after).await } else { None };
-                        let from = later_end.map_or(current_revision, |end| end.min(current_revision));
-                        new_chain = Some(Recording { from, ..recording });
-                        DeltaProgress::Restarted(from, cause)
-                    }
-                    Err(error) => DeltaProgress::Stalled(after, chain(&error)),
-                }
+            SessionEnd::Diverged(revision, why) => {
+                tracing::info!(why, "etcd does not continue the stored deltas");
+                DeltaProgress::Contradicted(revision)
             }
+            SessionEnd::Unreadable(after, why) if may_be_transient => DeltaProgress::Stalled(after, why),
+            SessionEnd::Broken(after, why) | SessionEnd::Unreadable(after, why) => match etcd.applied().await {
+                Ok(current_revision) => {
+                    tracing::warn!(
+                        %after,
+                        why,
+                        reason = %Code::DeltaChainBroken,
+                        "delta chain is broken; a new snapshot is required"
+                    );
+
+                    let later_end = if is_gap { end_of_later_chain(&engine, recording, after).await } else { None };
+                    let from = later_end.map_or(current_revision, |end| end.min(current_revision));
+                    new_chain = Some(Recording { from, ..recording });
+                    DeltaProgress::Restarted(from)
+                }
+                Err(error) => DeltaProgress::Stalled(after, chain(&error)),
+            },
             SessionEnd::StoreFull(error) => DeltaProgress::StoreFull(recording.from, error),
             SessionEnd::Failed(error) => {
                 tracing::debug!(error, "restarting the delta writer");

@@ -2,19 +2,20 @@
 
 mod scan;
 
-use crate::source::continuity::changes::records;
 use e2d_backup::checksum::{Checksum, KeyIndex};
-use e2d_backup::database::{DatabaseError, Record};
+use e2d_backup::database::{DatabaseError, Position, Record};
 use e2d_core::base::id::Revision;
 use e2d_core::observe::Proof;
-use e2d_etcd::client::{CallError, Client};
+use e2d_etcd::client::{CallError, Change, Client};
+use etcd_client::GetOptions;
 use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tokio::sync::OwnedMutexGuard;
+use tokio_util::task::AbortOnDropHandle;
 
-/// How many revisions' checksums are kept, at 8 bytes each.
-const MAX_RECENT: usize = 1 << 16;
+/// How many revisions' checksums are kept, at 8 bytes each. A writer's report may reach a standby 30 s late.
+const MAX_RECENT: usize = 1 << 17;
 /// The most revisions that are read from etcd's history to update the index. etcd serves a scan more cheaply than more.
 const MAX_CATCH_UP: i64 = 10_000;
 /// How long etcd may take to send a change that it has.
@@ -22,10 +23,12 @@ const WATCH_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The checksums of one etcd process. A driver clears them before it reads another.
 #[derive(Default)]
-pub(super) struct LiveChecksums {
+pub(crate) struct LiveChecksums {
     /// The keys at the last revision of `known`.
     index: Arc<tokio::sync::Mutex<Option<KeyIndex>>>,
     known: Arc<Mutex<Known>>,
+    /// Applies etcd's changes while no delta writer does.
+    tracker: Mutex<Option<AbortOnDropHandle<()>>>,
 }
 
 #[derive(Default)]
@@ -46,8 +49,15 @@ impl Known {
 
 impl LiveChecksums {
     /// Waits for exclusive access to the index.
-    pub(super) async fn follow(&self) -> Follower {
+    pub(crate) async fn follow(&self) -> Follower {
+        drop(lock(&self.tracker).take());
         Follower { index: self.index.clone().lock_owned().await, known: self.known.clone() }
+    }
+
+    /// Applies etcd's changes in the background, until the index is needed again or the watch fails.
+    pub(crate) fn keep_current(&self, mut follower: Follower, client: Client) {
+        let task = async move { follower.read_changes(&client, Revision(i64::MAX), Duration::MAX).await };
+        *lock(&self.tracker) = Some(AbortOnDropHandle::new(tokio::spawn(task)));
     }
 
     /// Frees the index unless it is in use. The next writer scans etcd again.
@@ -77,24 +87,31 @@ impl LiveChecksums {
 }
 
 /// Exclusive access to the index.
-pub(super) struct Follower {
+pub(crate) struct Follower {
     index: OwnedMutexGuard<Option<KeyIndex>>,
     known: Arc<Mutex<Known>>,
 }
 
 impl Follower {
-    pub(super) fn clear(&mut self) {
+    pub(crate) fn clear(&mut self) {
         *self.index = None;
         *lock(&self.known) = Known::default();
     }
 
     /// Returns the checksum at a revision that etcd has reached. [`Self::apply`] can then continue from there.
-    pub(super) async fn start_at(&mut self, client: &Client, revision: Revision) -> Result<Checksum, CallError> {
+    pub(crate) async fn start_at(&mut self, client: &Client, revision: Revision) -> Result<Checksum, CallError> {
         if self.index.is_some() {
-            self.catch_up(client, revision).await;
+            let behind = revision.0 - lock(&self.known).last.0;
+            if (1..=MAX_CATCH_UP).contains(&behind) {
+                self.read_changes(client, revision, WATCH_TIMEOUT).await;
+            }
             if let Some(checksum) = lock(&self.known).at(revision) {
                 return Ok(checksum);
             }
+
+            // The index is still of use for later revisions if etcd has compacted this one.
+            let probe = GetOptions::new().with_serializable().with_count_only().with_revision(revision.0);
+            client.range(&[0], probe, usize::MAX).await?;
         }
 
         // Two indexes must not be in memory at once.
@@ -131,16 +148,16 @@ impl Follower {
         Ok(Some(checksum))
     }
 
-    /// Reads etcd's changes up to a revision, as far as that works. A scan makes up for the rest.
-    async fn catch_up(&mut self, client: &Client, until: Revision) {
-        let from = lock(&self.known).last;
-        if !(1..=MAX_CATCH_UP).contains(&(until.0 - from.0)) {
+    /// Applies etcd's changes up to a revision, as far as each arrives within `timeout`. A scan makes up for the rest.
+    async fn read_changes(&mut self, client: &Client, until: Revision, timeout: Duration) {
+        if self.index.is_none() {
             return;
         }
+        let from = lock(&self.known).last;
 
         // Some releases omit a deletion at the first revision of a watch, if that is the compacted one.
         let Ok(mut watch) = client.follow(from).await else { return };
-        while let Ok(Ok(changes)) = tokio::time::timeout(WATCH_TIMEOUT, watch.next()).await {
+        while let Ok(Ok(changes)) = tokio::time::timeout(timeout, watch.next()).await {
             let Some(revision) = changes.first().map(|change| change.revision).filter(|at| *at > from) else {
                 continue;
             };
@@ -154,6 +171,20 @@ impl Follower {
     }
 }
 
-fn lock(known: &Mutex<Known>) -> MutexGuard<'_, Known> {
-    known.lock().unwrap_or_else(PoisonError::into_inner)
+/// Reads all of etcd's keys at a revision, and returns their checksum.
+pub(crate) async fn scan_checksum(client: &Client, revision: Revision) -> Result<Checksum, CallError> {
+    Ok(Box::pin(scan::all_keys(client, revision)).await?.checksum())
+}
+
+/// Converts the changes of one revision to the records that a delta has.
+pub(super) fn records(changes: Vec<Change>) -> impl Iterator<Item = Record> {
+    changes.into_iter().zip(0..).map(|(Change { revision, deletion, record, .. }, change)| Record {
+        position: Position { revision, change },
+        deletion,
+        value: record,
+    })
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -4,7 +4,7 @@ use super::poller::StorePoll;
 use crate::code::Code;
 use crate::metrics::{DeltaCoverage, Stats};
 use crate::store::remedy::FREE_SPACE;
-use e2d_agent::{ChainBreak, Upload};
+use e2d_agent::Upload;
 use e2d_core::base::id::Revision;
 use e2d_core::observe::{Proof, StoreView, World};
 use e2d_core::plan::deltas::{self, DeltaStream};
@@ -21,10 +21,9 @@ const LAG_WARNING: Duration = Duration::from_secs(30);
 pub(crate) enum DeltaProgress {
     /// The store has all changes up to this revision.
     Through(Revision),
-    /// Only an agent's upload has a checksum.
     Uploaded(Upload),
     /// The chain broke, and a new one starts at this revision.
-    Restarted(Revision, ChainBreak),
+    Restarted(Revision),
     /// The branch's backups are not etcd's history at this revision.
     Contradicted(Revision),
     /// Uploads after this revision are failing with this error.
@@ -38,6 +37,7 @@ pub(crate) fn on_poll(world: &mut World, stats: &mut Stats, poll: StorePoll) {
     if let Some((lineage, _)) = &poll.view.lineage {
         world.observe_last_written(lineage.cluster_id(), poll.last_written);
     }
+    world.observe_missing_branches(poll.lacks_branch_record);
     world.observe_store(Ok(record_poll(stats, poll)));
 }
 
@@ -71,7 +71,7 @@ pub(crate) fn on_delta(world: &mut World, stats: &mut Arc<Stats>, progress: Delt
         // Tracks how much a restore would have to replay on top of the last snapshot.
         DeltaProgress::Uploaded(upload) => world.upkeep.replay_bytes += upload.replay_bytes,
         // The chain of deltas broke. The new one needs a snapshot at or after this revision.
-        DeltaProgress::Restarted(at, _) => world.record_begins = Some(at),
+        DeltaProgress::Restarted(at) => world.record_begins = Some(at),
         DeltaProgress::Contradicted(revision) => world.observe_proof(Proof::Fails(revision), false, world.now),
         DeltaProgress::Stalled(through, why) => {
             start_measuring_lag(world, stats, through);

@@ -11,10 +11,11 @@ use super::member::Member;
 use super::quorum::Rounds;
 use crate::code::Code;
 use crate::config::agent::SourceConfig;
+use e2d_agent::HashRound;
 use futures_util::future::join_all;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
+use tokio::sync::watch;
 
 const MONITOR_INTERVAL: Duration = Duration::from_secs(10);
 
@@ -104,8 +105,8 @@ pub(super) fn check_cluster_ids(members: &[Member]) -> Result<(), SourceError> {
 pub(super) struct Objections {
     /// Set once their revisions contradict its own.
     pub(super) disagreement: OnceLock<SourceError>,
-    /// Set each time that most of them have other keys.
-    pub(super) is_outvoted: AtomicBool,
+    /// Whether they have its keys. Setting it to `Pending` asks for a new round.
+    pub(super) hashes: watch::Sender<HashRound>,
 }
 
 /// Repeats the survey until it contradicts `chosen`. The others can be restored while its connection stays open.
@@ -116,15 +117,20 @@ pub(super) async fn monitor(
     objections: Arc<Objections>,
 ) {
     if config.endpoints.len() == 1 {
+        objections.hashes.send_replace(HashRound::Undecided);
         return;
     }
 
+    let mut hashes = objections.hashes.subscribe();
     let mut rounds = Rounds::default();
     loop {
-        if rounds.is_outvoted(&chosen, &members).await {
-            objections.is_outvoted.store(true, Ordering::Relaxed);
+        if *hashes.borrow() == HashRound::Pending {
+            rounds = Rounds::default();
         }
-        tokio::time::sleep(MONITOR_INTERVAL).await;
+        if let Some(round) = rounds.run_if_due(&chosen, &members).await {
+            objections.hashes.send_replace(round);
+        }
+        let _ = tokio::time::timeout(MONITOR_INTERVAL, hashes.wait_for(|round| *round == HashRound::Pending)).await;
 
         let mut reopening = Vec::new();
         for endpoint in &config.endpoints {

@@ -3,6 +3,7 @@
 //! The backups are proved against one member, so a corrupt member would prove its own backups.
 
 use super::member::Member;
+use e2d_agent::HashRound;
 use e2d_core::base::id::{MemberId, Revision};
 use e2d_core::base::quorum;
 use e2d_etcd::client::Consistency;
@@ -23,23 +24,15 @@ struct Hash {
     value: u32,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Verdict {
-    Confirmed,
-    Outvoted,
-    /// No majority of the voters has one comparable hash.
-    Undecided,
-}
-
-fn judge(own: &Hash, others: &[Hash], voters: usize) -> Verdict {
+fn judge(revision: Revision, own: &Hash, others: &[Hash], voters: usize) -> HashRound {
     let is_comparable = |other: &&Hash| (&other.version, other.compacted) == (&own.version, own.compacted);
     let comparable = || others.iter().chain([own]).filter(is_comparable);
     let has_majority = |hash: &&Hash| quorum::reached(comparable().filter(|other| other == hash).count(), voters);
 
     match comparable().find(has_majority) {
-        Some(majority) if majority == own => Verdict::Confirmed,
-        Some(_) => Verdict::Outvoted,
-        None => Verdict::Undecided,
+        Some(majority) if majority == own => HashRound::Confirmed(revision),
+        Some(_) => HashRound::Outvoted,
+        None => HashRound::Undecided,
     }
 }
 
@@ -51,24 +44,26 @@ pub(super) struct Rounds {
 }
 
 impl Rounds {
-    /// Compares the hashes if a round is due. Returns whether most voters have other keys than `chosen`.
-    pub(super) async fn is_outvoted(&mut self, chosen: &Member, members: &[Member]) -> bool {
+    /// Compares the hash of `chosen` with the other members', if a round is due.
+    pub(super) async fn run_if_due(&mut self, chosen: &Member, members: &[Member]) -> Option<HashRound> {
         let started = Instant::now();
         if self.next_at.is_some_and(|at| started < at) {
-            return false;
+            return None;
         }
 
-        let verdict = Box::pin(compare(chosen, members)).await.unwrap_or(Verdict::Undecided);
-        self.undecided = if verdict == Verdict::Undecided { self.undecided + 1 } else { 0 };
+        let compared = Box::pin(compare(chosen, members)).await;
+        let verdict = compared.unwrap_or(HashRound::Undecided);
+        self.undecided = if compared == Some(HashRound::Undecided) { self.undecided + 1 } else { 0 };
 
-        // A compaction during a round leaves it undecided, so the first such round is repeated soon.
-        let interval = if self.undecided == 1 { Duration::ZERO } else { MIN_INTERVAL };
+        // A compaction during a round leaves it undecided, and too few members may answer only for a moment.
+        let is_worth_repeating = self.undecided == 1 || compared.is_none();
+        let interval = if is_worth_repeating { Duration::ZERO } else { MIN_INTERVAL };
         self.next_at = Some(Instant::now() + interval.max(started.elapsed() * IDLE_FACTOR));
-        verdict == Verdict::Outvoted
+        Some(verdict)
     }
 }
 
-async fn compare(chosen: &Member, members: &[Member]) -> Option<Verdict> {
+async fn compare(chosen: &Member, members: &[Member]) -> Option<HashRound> {
     let listed = chosen.client.members(Consistency::Local).await.ok()?;
     let voters: Vec<MemberId> = listed.iter().filter(|member| !member.learner).map(|member| member.id).collect();
 
@@ -83,7 +78,7 @@ async fn compare(chosen: &Member, members: &[Member]) -> Option<Verdict> {
     let revision = chosen.confirm().await.ok()?;
     let (own, others) =
         tokio::join!(hash_at(chosen, revision), join_all(others.into_values().map(|other| hash_at(other, revision))));
-    Some(judge(&own?, &others.into_iter().flatten().collect::<Vec<_>>(), voters.len()))
+    Some(judge(revision, &own?, &others.into_iter().flatten().collect::<Vec<_>>(), voters.len()))
 }
 
 async fn hash_at(member: &Member, revision: Revision) -> Option<Hash> {
@@ -98,6 +93,8 @@ async fn hash_at(member: &Member, revision: Revision) -> Option<Hash> {
 mod tests {
     use super::*;
 
+    const REVISION: Revision = Revision(20);
+
     fn hash(value: u32) -> Hash {
         Hash { version: "3.6.5".into(), compacted: Revision(7), value }
     }
@@ -107,16 +104,16 @@ mod tests {
         let compacted_later = Hash { compacted: Revision(9), ..hash(2) };
         let other_release = Hash { version: "3.5.21".into(), ..hash(2) };
         let cases = [
-            (vec![hash(1), hash(2)], 3, Verdict::Confirmed),
-            (vec![hash(2), hash(2)], 3, Verdict::Outvoted),
-            (vec![hash(2), hash(3)], 3, Verdict::Undecided),
-            (vec![hash(2), hash(2)], 5, Verdict::Undecided),
-            (vec![compacted_later.clone(), compacted_later], 3, Verdict::Undecided),
-            (vec![other_release.clone(), other_release], 3, Verdict::Undecided),
+            (vec![hash(1), hash(2)], 3, HashRound::Confirmed(REVISION)),
+            (vec![hash(2), hash(2)], 3, HashRound::Outvoted),
+            (vec![hash(2), hash(3)], 3, HashRound::Undecided),
+            (vec![hash(2), hash(2)], 5, HashRound::Undecided),
+            (vec![compacted_later.clone(), compacted_later], 3, HashRound::Undecided),
+            (vec![other_release.clone(), other_release], 3, HashRound::Undecided),
         ];
 
         for (others, voters, expected) in cases {
-            assert_eq!(judge(&hash(1), &others, voters), expected, "{others:?} of {voters}");
+            assert_eq!(judge(REVISION, &hash(1), &others, voters), expected, "{others:?} of {voters}");
         }
     }
 }

@@ -41,15 +41,14 @@ mod slow {
         }
         ensure!(cluster.wait_healthy(2)?["lineage"]["epoch"] == 1, "the successor did not continue the epoch");
         fs_err::rename(&in_flight, &delta)?;
+        cluster.check_backup_of("key", "6")?;
 
+        // Older releases ignore branches, so they need another epoch.
         cluster.wait_for_status(2, "a new epoch", |status| status["lineage"]["epoch"] == 2)?;
         cluster.wait_healthy(2)?;
         let expected = State::of_etcd(&cluster, &cluster.endpoint(1), None)?;
         State::of_restore(&cluster)?.assert_equals(&expected, "the restored etcd")?;
 
-        let gate = LogGate::new()
-            .allow("DeltaSkipped", "the successor's deltas do not continue the late one")
-            .allow("ContinuityLost", "the late delta is of another history");
-        cluster.finish(&gate)
+        cluster.finish(&LogGate::new().allow("ContinuityLost", "the late delta is of another history"))
     }
 }

@@ -1,8 +1,9 @@
 //! Models etcd as an agent sees it. A restore or a copy starts a branch in a tree of histories.
 
-use e2d_agent::Checksum;
-use e2d_core::base::id::{ClusterId, MemberId, Nonce, Revision};
+use e2d_agent::Checkpoint;
+use e2d_core::base::id::{ClusterId, MemberId, Revision};
 use e2d_core::base::time::Moment;
+use e2d_core::state::checksum::Checksum;
 use e2d_core::state::epoch_log::Position;
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -45,17 +46,10 @@ impl Histories {
         later.revision >= earlier.revision && self.at(later, earlier.revision) == self.at(earlier, earlier.revision)
     }
 
-    /// Returns the checksum of the changes after a revision.
-    pub(super) fn checksum(&self, keys: Keys, after: Revision) -> Checksum {
-        Checksum::from(Nonce(self.sum(keys).wrapping_sub(self.sum(self.at(keys, after)))))
-    }
-
-    fn sum(&self, keys: Keys) -> u128 {
-        let keys = self.at(keys, keys.revision);
-        let parent = self.0[keys.history];
-        let own_changes = keys.revision.0.abs_diff(parent.map_or(0, |parent| parent.revision.0));
-        let hash = (keys.history as u128 + 1).pow(3).wrapping_mul(0x9e37_79b9_7f4a_7c15_f39c_c060_5ced_c835);
-        parent.map_or(0, |parent| self.sum(parent)).wrapping_add(hash.wrapping_mul(own_changes.into()))
+    /// Returns the checksum that a member has for a state.
+    pub(super) fn checkpoint(&self, keys: Keys, is_corrupt: bool) -> Checkpoint {
+        let Keys { history, revision } = self.at(keys, keys.revision);
+        Checkpoint { revision, checksum: Checksum((history as u64) << 1 | u64::from(is_corrupt)) }
     }
 }
 

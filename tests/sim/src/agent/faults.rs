@@ -168,6 +168,18 @@ pub(super) fn schedule(sim: &mut Sim) -> Duration {
             round.during(300..320, 1..5, Fault::Kill, Fault::Start, round.sim.setup.agents..round.sim.setup.agents + 1);
             round.restart_agents(300..320, 30..90);
         }
+        Scenario::IdleOriginal => {
+            round.add(100..110, Fault::Idle(ORIGINAL, true));
+            round.add(150..200, Fault::Copy(Source::Disks));
+            round.add(200..210, Fault::Idle(COPY, false));
+            round.restart_agents(400..420, 30..90);
+        }
+        Scenario::LateDelta => {
+            let (hold, release) = (|host| Fault::Link(host, Link::HoldsDeltas), |host| Fault::Link(host, Link::Fast));
+            round.during(200..201, 8..9, hold, release, 0..round.sim.setup.agents);
+            round.add(207..208, Fault::Restore(Source::LatestBackup { has_bump: false }));
+            round.add(210..215, Fault::StartEtcd);
+        }
         Scenario::ThinUplink => round.restart_agents(0..300, 1..30),
         Scenario::FastCompaction => {
             (1..=12).for_each(|i| round.restart_agents(i * 120..i * 120 + 10, 25..35));
@@ -190,7 +202,8 @@ pub(super) fn schedule(sim: &mut Sim) -> Duration {
         }
         Scenario::CorruptMember => {
             let member = round.sim.rng.random_range(0..MEMBERS);
-            round.add(150..200, Fault::Corrupt(member));
+            let at = if round.sim.rng.random_bool(0.25) { Duration::ZERO } else { round.draw(150..200) };
+            round.add_at(at, Fault::Corrupt(member));
             if round.sim.rng.random() {
                 round.restart_agents(200..400, 1..10);
             } else {
@@ -293,6 +306,7 @@ impl Round<'_> {
             (Fault::Freeze(host, true), Some(Fault::Freeze(host, false))),
             link(Link::Slow),
             link(Link::LosesReplies),
+            link(Link::HoldsDeltas),
             link(Link::Down),
             (Fault::DiskFull(host, true), Some(Fault::DiskFull(host, false))),
             (Fault::StoreDown(true), Some(Fault::StoreDown(false))),

@@ -1,6 +1,6 @@
 //! Judges the agents by what etcd and the store really hold.
 
-use super::etcd::{Cluster, Keys};
+use super::etcd::{Cluster, Keys, MEMBERS};
 use super::process::Process;
 use super::store::{Snapshot, unix_seconds};
 use super::{COPY, Link, Mutant, ORIGINAL, Owner, Sim};
@@ -20,6 +20,8 @@ const MAX_LAG: Duration = Duration::from_secs(29);
 const REPORT_DELAY: Duration = Duration::from_secs(30);
 /// How long a copy's agent must see the original's writer at work to know of it.
 const WARNING_TIME: Duration = Duration::from_mins(1);
+/// How long after the store was emptied a former writer's upload can arrive.
+const MAX_UPLOAD_DELAY: Duration = Duration::from_mins(1);
 /// How long an agent may take to prune, in addition to the interval.
 const PRUNE_DELAY: Duration = Duration::from_mins(7);
 /// Retention keeps three verified and two unverified snapshots of each history at any age.
@@ -38,6 +40,8 @@ pub(super) struct Ledger {
     pub(super) histories: usize,
     pub(super) last_fault_at: Moment,
     pub(super) damaged_at: Option<Moment>,
+    /// When a corrupt member's snapshot was last new, or too few members answered to outvote that member.
+    pub(super) rot_hidden_at: Moment,
     pub(super) was_copy_the_writer: bool,
     /// Whether S23's exception applies: an agent with a new data directory found the store empty and the replica
     /// unreachable, just as in a new installation.
@@ -61,7 +65,7 @@ struct EpochFacts {
     began_at: Moment,
     /// The latest state in any of its backups.
     furthest: Option<Keys>,
-    /// Whether S28's exception applies: a former writer's upload arrived after a restore, or in an emptied store.
+    /// Whether S28's exception applies: a former writer's upload arrived in an emptied store.
     has_late_upload: bool,
 }
 
@@ -99,14 +103,26 @@ pub(super) fn check_health(sim: &mut Sim, process: &Process) {
     let now = sim.now();
     let cluster = &sim.clusters[process.cluster(sim)];
     let required = cluster.keys_at(now - MAX_LAG - sim.setup.delta_interval);
+    check_source(sim, process);
     if is_restorable(sim, required) || !is_healthy(sim, process) {
         return;
     }
 
-    let has_polled_etcd = process.serving_member(sim).is_some() || cluster.stopped_at < process.last_answer();
-    if has_polled_etcd && !awaits_audit(sim) {
+    let stopped_at = sim.clusters[process.cluster(sim)].stopped_at;
+    let has_polled_etcd = process.serving_member(sim).is_some() || stopped_at < process.last_answer();
+    if has_polled_etcd && !awaits_audit(sim) && !awaits_lease(sim, process) {
         let latest = sim.store.latest.map(|latest| (latest.base.epoch, latest.keys));
         sim.breach("S25", &format!("agent{} is healthy, but {required:?} is not in {latest:?}", process.owner.host));
+    }
+}
+
+/// S32: an agent is not healthy while a restore would get a corrupt member's data.
+fn check_source(sim: &mut Sim, process: &Process) {
+    let is_corrupt = sim.store.latest.is_some_and(|latest| latest.base.is_corrupt);
+    let is_detectable = sim.now().since(sim.ledger.rot_hidden_at) > sim.setup.audit_interval() + REPORT_DELAY;
+
+    if is_corrupt && is_detectable && !awaits_audit(sim) && is_healthy(sim, process) {
+        sim.breach("S32", &format!("agent{} is healthy, but the latest snapshot is corrupt", process.owner.host));
     }
 }
 
@@ -132,12 +148,19 @@ fn has_lost_lease(sim: &Sim) -> bool {
     sim.ledger.emptied_at.is_some_and(|at| sim.now().since(at) < LEASE_DURATION)
 }
 
+/// Returns whether S25's exception applies: another writer has begun an epoch since this standby last read the lease.
+fn awaits_lease(sim: &Sim, process: &Process) -> bool {
+    let began_at = sim.ledger.epochs.last_key_value().map(|(_, facts)| facts.began_at);
+    let is_unseen = |at: Moment| at > process.lease_read_at && sim.now().since(at) < LEASE_DURATION;
+    process.session.is_none() && began_at.is_some_and(is_unseen)
+}
+
 /// Returns whether S25's exception applies: the store has lost objects since the last audit.
 fn awaits_audit(sim: &Sim) -> bool {
     sim.ledger.damaged_at.is_some_and(|at| sim.now().since(at) < sim.setup.audit_interval() + REPORT_DELAY)
 }
 
-/// S28: the backups of an epoch are one history.
+/// S28: the live backups of an epoch are one history.
 pub(super) fn on_backup(sim: &mut Sim, owner: Owner, session: u64, epoch: Epoch, keys: Keys) {
     on_store_changed(sim, owner.host);
 
@@ -146,17 +169,21 @@ pub(super) fn on_backup(sim: &mut Sim, owner: Owner, session: u64, epoch: Epoch,
     let is_late =
         process.is_some_and(|process| process.owner.node != owner.node || process.session_number() != Some(session));
     let is_late = is_late || sim.store.lease_holder() != Some(owner.node);
-    let has_lost_lease = has_lost_lease(sim);
+    let may_be_from_emptied_store = sim.ledger.emptied_at.is_some_and(|at| sim.now().since(at) < MAX_UPLOAD_DELAY);
     let Some(facts) = sim.ledger.epochs.get_mut(&epoch) else { return };
     let furthest = *facts.furthest.get_or_insert(keys);
 
-    let is_current = sim.histories.contains(sim.clusters[sim.hosts[owner.host].cluster].keys, keys);
-    facts.has_late_upload |= is_late && (!is_current || has_lost_lease);
+    facts.has_late_upload |= is_late && may_be_from_emptied_store;
     if sim.histories.contains(keys, furthest) {
         facts.furthest = Some(keys);
     } else if !sim.histories.contains(furthest, keys) && !facts.has_late_upload {
         sim.breach("S28", &format!("epoch {epoch} has both {keys:?} and {furthest:?}"));
     }
+}
+
+pub(super) fn on_branch(sim: &mut Sim, host: usize) {
+    on_store_changed(sim, host);
+    on_objects_lost(sim);
 }
 
 /// Later backups of an epoch must agree with those that the store still has.
@@ -259,7 +286,7 @@ pub(super) fn on_request(sim: &mut Sim, host: usize) {
     }
 }
 
-/// Each download also takes scratch space for one copy of the database.
+/// A scan of all keys counts as a download.
 pub(super) fn on_download(sim: &mut Sim, host: usize) {
     let usage = sim.ledger.usage.entry(host).or_default();
     usage.downloads += 1;
@@ -291,6 +318,9 @@ pub(super) fn on_watch(sim: &mut Sim, process: &Process, epoch: Epoch, start: Re
 }
 
 pub(super) fn check_periodically(sim: &mut Sim) {
+    if !(0..MEMBERS).all(|member| sim.clusters[ORIGINAL].serves(member)) {
+        sim.ledger.rot_hidden_at = sim.now();
+    }
     track_copy(sim);
     check_stored_bytes(sim);
 }
@@ -318,14 +348,10 @@ fn track_copy(sim: &mut Sim) {
     let lacks_writes_of =
         |cluster: &Cluster, other: &Cluster| !sim.histories.contains(cluster.keys, other.keys_at(now - MAX_LAG));
     let has_diverged = lacks_writes_of(copy, original) || lacks_writes_of(original, copy);
-    let can_compare = is_unhindered(sim, copy_host) && !sim.hosts[copy_host].is_disk_full;
-    let is_watching = has_diverged && can_compare && (0..copy_host).any(is_writer);
+    let is_watching = has_diverged && is_unhindered(sim, copy_host) && (0..copy_host).any(is_writer);
 
-    // A copy of the disks differs only in its keys, which cannot be compared once they are compacted.
-    let is_comparable =
-        !copy.position().may_follow(original.position()) || sim.setup.compaction_age > 3 * sim.setup.transfer_time;
     let ledger = &mut sim.ledger;
-    ledger.watched_since = (is_watching && is_comparable).then(|| ledger.watched_since.unwrap_or(now));
+    ledger.watched_since = is_watching.then(|| ledger.watched_since.unwrap_or(now));
     ledger.is_copy_warned |=
         ledger.watched_since.is_some_and(|since| now.since(since) > WARNING_TIME + sim.setup.transfer_time);
 }

@@ -20,8 +20,6 @@ pub enum Mutant {
     UploadsMeanHealth,
     /// A member whose keys differ ends the epoch, although the others agree with the backups.
     OneMemberDecides,
-    /// A drill compares a snapshot with the member that it came from.
-    DrillAsksOwnMember,
     /// The replica's lag compares the revisions of different epochs.
     RevisionsRiseAcrossEpochs,
     /// An emptied store gets a new lineage, which the replica refuses.
@@ -32,11 +30,19 @@ pub enum Mutant {
     UnreachableReplicaIsEmpty,
     /// A time selects an epoch by the snapshots that are left.
     EpochStartsUnknown,
+    /// A copy's agent does not notice that the writer's etcd is behind its own, as an idle original is.
+    WriterMayBeBehind,
+    /// A former writer's late delta joins the backups of its successor.
+    BranchesAreIgnored,
+    /// The backups are proved against the connected member alone.
+    HashesAreNotCompared,
+    /// A snapshot's checksum is not held against the running one.
+    SnapshotsAreNotProved,
 }
 
 impl Mutant {
     /// Every mutant, with the scenario that exposes it.
-    pub const ALL: [(Self, Scenario); 14] = [
+    pub const ALL: [(Self, Scenario); 17] = [
         (Self::RivalForgottenOnRestart, Scenario::Rehearsal),
         (Self::SlowRenewalCancelsSnapshot, Scenario::ThinUplink),
         (Self::DeltasAwaitSnapshot, Scenario::FastCompaction),
@@ -45,12 +51,15 @@ impl Mutant {
         (Self::PruningNeedsLease, Scenario::FullStore),
         (Self::UploadsMeanHealth, Scenario::CatchUp),
         (Self::OneMemberDecides, Scenario::CorruptMember),
-        (Self::DrillAsksOwnMember, Scenario::CorruptMember),
         (Self::RevisionsRiseAcrossEpochs, Scenario::Restores),
         (Self::EmptiedStoreStartsLineage, Scenario::EmptiedStore),
         (Self::EpochForgottenOnRestart, Scenario::EmptiedStore),
         (Self::UnreachableReplicaIsEmpty, Scenario::EmptiedStore),
         (Self::EpochStartsUnknown, Scenario::Restores),
+        (Self::WriterMayBeBehind, Scenario::IdleOriginal),
+        (Self::BranchesAreIgnored, Scenario::LateDelta),
+        (Self::HashesAreNotCompared, Scenario::CorruptMember),
+        (Self::SnapshotsAreNotProved, Scenario::CorruptMember),
     ];
 
     #[must_use]

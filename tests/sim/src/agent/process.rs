@@ -1,5 +1,6 @@
 //! Models the daemon around an [`Agent`]: its loop, and its polls of etcd, the lease and the store.
 
+mod checksums;
 mod deltas;
 mod opening;
 mod replica;
@@ -10,9 +11,10 @@ pub(super) use session::SessionWork;
 use super::etcd::{CLUSTER_ID, MEMBERS, member_id};
 use super::store::{Request, unix_seconds};
 use super::{Event, Mutant, Owner, Sim, invariants};
+use checksums::Index;
 use e2d_agent::lease::{self, RESEND_DELAY, Response};
 use e2d_agent::lineage::Recorded;
-use e2d_agent::{Agent, EtcdPoll, Outcome, Settings, Step};
+use e2d_agent::{Agent, EtcdPoll, HashRound, Outcome, Settings, Step};
 use e2d_core::base::id::NodeId;
 use e2d_core::base::time::Moment;
 use e2d_core::decision::action::Kind;
@@ -59,6 +61,9 @@ pub(super) struct Connection {
     pub(super) member: usize,
     made_at: Moment,
     answered_at: Moment,
+    index: Option<Index>,
+    hashes: HashRound,
+    hashes_due_at: Moment,
 }
 
 pub(super) struct Process {
@@ -70,6 +75,8 @@ pub(super) struct Process {
     /// Whether the last comparison got as far as reading etcd's keys.
     pub(super) has_compared_all_keys: bool,
     pub(super) replica_backlog: Backlog,
+    /// When the last successful request for the lease started.
+    pub(super) lease_read_at: Moment,
     /// Numbers the tasks and sessions.
     started: u64,
     task: Option<u64>,
@@ -107,6 +114,7 @@ impl Process {
             has_exited: false,
             has_compared_all_keys: false,
             replica_backlog: Backlog::default(),
+            lease_read_at: Moment::default(),
             started: 0,
             task: None,
             opened: None,
@@ -165,6 +173,7 @@ impl Process {
             Step::SaveRival(rival) => sim.hosts[self.owner.host].rival = rival,
             Step::Compare(comparison) => self.start_task(sim, TaskWork::ReadStore(comparison)),
             Step::BeginEpoch(epoch) => self.start_task(sim, TaskWork::BeginEpoch(epoch)),
+            Step::BeginBranch(new) => self.start_task(sim, TaskWork::BeginBranch(new)),
             Step::CancelTask => self.task = None,
             Step::StartSession { .. } => self.start_session(sim),
             Step::EndSession { .. } => self.session = None,
@@ -200,10 +209,21 @@ impl Process {
         }
     }
 
-    fn on_lease_response(&mut self, sim: &mut Sim, response: Response) {
+    fn on_lease_response(&mut self, sim: &mut Sim, mut response: Response) {
         let is_slow = sim.now().since(self.lease_requested_at) > Duration::from_secs(4);
         if is_slow && sim.is(Mutant::SlowRenewalCancelsSnapshot) {
             self.disconnect();
+        }
+
+        if let Response::Found(_, Some(lease)) = &mut response
+            && let Some(source) = lease.report.as_mut().and_then(|report| report.source.as_mut())
+            && sim.is(Mutant::WriterMayBeBehind)
+        {
+            let own = self.agent.world.status().map(|status| status.revision);
+            source.position.revision = source.position.revision.max(own.unwrap_or_default());
+        }
+        if !matches!(response, Response::Failed(_)) {
+            self.lease_read_at = self.lease_requested_at;
         }
         self.agent.on_lease_response(response);
     }
@@ -215,6 +235,7 @@ impl Process {
         if self.connection.is_none() {
             self.connect(sim);
         }
+        self.compare_hashes(sim);
 
         let cluster = &sim.clusters[self.cluster(sim)];
         let is_serving = self.serving_member(sim).is_some();
@@ -242,6 +263,7 @@ impl Process {
             }],
             has_corrupt_alarm: false,
             full: BTreeSet::new(),
+            hashes: connection.hashes,
         });
     }
 
@@ -253,7 +275,15 @@ impl Process {
 
         if let Some(member) = member.filter(|_| sim.reaches_store(self.owner.host)) {
             sim.note(|| format!("agent{} connects to member {member}", self.owner.host));
-            self.connection = Some(Connection { member, made_at: sim.now(), answered_at: sim.now() });
+            self.connection = Some(Connection {
+                member,
+                made_at: sim.now(),
+                answered_at: sim.now(),
+                index: None,
+                hashes: HashRound::Undecided,
+                hashes_due_at: sim.now(),
+            });
+            self.request_hashes(sim);
             self.agent.on_connected(CLUSTER_ID, member_id(member));
         }
     }

@@ -29,10 +29,14 @@ pub enum Scenario {
     Restores,
     /// The store loses everything, but the replica does not.
     EmptiedStore,
+    /// A copy of the disks takes writes while the original takes none, and the original's agents restart.
+    IdleOriginal,
+    /// A delta arrives after etcd was restored to the state before it, and another writer has continued from there.
+    LateDelta,
 }
 
 impl Scenario {
-    pub const ALL: [Self; 9] = [
+    pub const ALL: [Self; 11] = [
         Self::Random,
         Self::Rehearsal,
         Self::ThinUplink,
@@ -42,6 +46,8 @@ impl Scenario {
         Self::CorruptMember,
         Self::Restores,
         Self::EmptiedStore,
+        Self::IdleOriginal,
+        Self::LateDelta,
     ];
 }
 
@@ -101,7 +107,7 @@ impl Setup {
         };
 
         match scenario {
-            Scenario::Random | Scenario::Rehearsal => {}
+            Scenario::Random | Scenario::Rehearsal | Scenario::IdleOriginal | Scenario::LateDelta => {}
             Scenario::ThinUplink => (setup.has_thin_uplink, setup.transfer_time) = (true, Duration::from_mins(1)),
             Scenario::FastCompaction => {
                 (setup.transfer_time, setup.compaction_age) = (Duration::from_secs(40), Duration::from_secs(20));

@@ -1,14 +1,15 @@
 //! Models the backup store and its replica.
 
-use super::etcd::{Histories, Keys};
+use super::etcd::{CLUSTER_ID, Histories, Keys};
 use super::process::{SessionWork, Work};
 use super::{Event, Link, Owner, Sim, invariants};
 use e2d_agent::lease::{self, Lease, REQUEST_TIMEOUT, Response};
 use e2d_agent::lineage::Recorded;
 use e2d_core::base::id::{Epoch, LineageId, NodeId, Revision, SnapshotId};
 use e2d_core::base::time::Moment;
-use e2d_core::observe::{DrillInfo, SnapshotInfo, StoreView, Version};
+use e2d_core::observe::{DrillInfo, SnapshotInfo, StoreView, StoredBranches, Version};
 use e2d_core::protocol::retention::{DeltaEntry, Retention, Rules, SnapshotEntry};
+use e2d_core::state::branches::BranchId;
 use e2d_core::state::epoch_log::Position;
 use std::collections::BTreeMap;
 
@@ -28,9 +29,12 @@ pub(super) struct Snapshot {
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Delta {
     pub(super) epoch: Epoch,
+    pub(super) branch: Option<BranchId>,
     pub(super) follows: Revision,
     /// The state after its last change.
     pub(super) keys: Keys,
+    /// Whether its checksums come from a corrupt member.
+    pub(super) is_corrupt: bool,
     pub(super) written_at: Moment,
 }
 
@@ -41,8 +45,8 @@ pub(super) struct RestorePoint {
     pub(super) keys: Keys,
     /// Whether the deltas are of several histories.
     pub(super) is_mixed: bool,
-    /// The highest revision that two of the deltas have.
-    pub(super) overlap: Option<Revision>,
+    /// Whether some of the backups are from a corrupt member, and others are not.
+    pub(super) has_mixed_sources: bool,
 }
 
 #[derive(Default)]
@@ -53,6 +57,9 @@ pub(super) struct Store {
     versions: u64,
     pub(super) lease: Option<(Version, Box<Lease>)>,
     pub(super) lineage: Option<(Version, Recorded)>,
+    pub(super) branches: StoredBranches,
+    /// The last delta that the branch record has excluded. The other fields have only live backups.
+    pub(super) left_out: Option<Delta>,
     /// Ordered by epoch and revision.
     pub(super) snapshots: Vec<Snapshot>,
     /// By epoch, last revision and the revision before the first.
@@ -88,9 +95,11 @@ pub(super) fn serve(sim: &mut Sim, owner: Owner, request: Request) {
             Work::Lease(response.unwrap_or_else(|| Response::Failed("the store failed".to_owned())))
         }
         Request::PutDelta { session, delta } => {
-            if is_applied {
+            if is_applied && sim.store.is_live(&delta) {
                 invariants::on_backup(sim, owner, session, delta.epoch, delta.keys);
                 sim.store.put_delta(&sim.histories, delta);
+            } else if is_applied {
+                sim.store.left_out = Some(delta);
             }
             Work::Session(session, SessionWork::DeltaPut(has_succeeded))
         }
@@ -137,6 +146,28 @@ impl Store {
         *self = Self { is_down: self.is_down, versions: self.versions, ..Self::default() };
     }
 
+    fn is_live(&self, delta: &Delta) -> bool {
+        let history = self.branches.branches.history(delta.epoch, CLUSTER_ID, None);
+        history.contains(BranchId::nonce(delta.branch, 0), delta.keys.revision)
+    }
+
+    /// Sets aside the backups that have arrived between a writer's listing and the start of its branch.
+    pub(super) fn end_branch(&mut self, histories: &Histories, epoch: Epoch, last: Revision) {
+        let late = self.deltas.extract_if(.., |_, delta| delta.epoch == epoch && delta.keys.revision > last).last();
+        self.left_out = late.map(|(_, delta)| delta).or(self.left_out);
+
+        self.snapshots.retain(|snapshot| snapshot.epoch != epoch || snapshot.keys.revision <= last);
+        self.reindex(histories);
+    }
+
+    /// Returns whether an ended branch has changes after a restore point's snapshot that the restore point lacks.
+    pub(super) fn has_other_history(&self, histories: &Histories, point: &RestorePoint) -> bool {
+        self.left_out.is_some_and(|late| {
+            let follows_snapshot = late.epoch == point.base.epoch && late.keys.revision > point.base.keys.revision;
+            follows_snapshot && !histories.contains(point.keys, late.keys)
+        })
+    }
+
     /// Returns the epoch's newest snapshot, verified or not.
     pub(super) fn newest_snapshot(&self, epoch: Epoch) -> Option<Snapshot> {
         self.snapshots.iter().rfind(|snapshot| snapshot.epoch == epoch).copied()
@@ -155,9 +186,7 @@ impl Store {
             if reached >= until || delta.follows > reached || delta.keys.revision <= reached {
                 continue;
             }
-            if delta.follows < reached && reached > point.base.keys.revision {
-                point.overlap = Some(reached);
-            }
+            point.has_mixed_sources |= delta.is_corrupt != point.base.is_corrupt;
             point.is_mixed |= !histories.contains(delta.keys, point.keys);
             point.keys = histories.at(delta.keys, delta.keys.revision.min(until));
         }
@@ -165,7 +194,7 @@ impl Store {
     }
 
     pub(super) fn restore(&self, histories: &Histories, base: Snapshot, until: Revision) -> RestorePoint {
-        self.replay(histories, RestorePoint { base, keys: base.keys, is_mixed: false, overlap: None }, until)
+        self.replay(histories, RestorePoint { base, keys: base.keys, is_mixed: false, has_mixed_sources: false }, until)
     }
 
     /// Returns what a restore of one epoch gets.

@@ -4,19 +4,21 @@ use super::{Driver, requests};
 use crate::agent::event::{Event, Outcome, SessionEvent, TaskResult};
 use crate::agent::saved;
 use crate::code::Code;
+use crate::engine::audit::Audited;
 use crate::engine::drill::Drilled;
 use crate::engine::poller::StorePoll;
 use crate::engine::progress::{self, DeltaProgress};
 use crate::journal::Topic;
 use crate::source::{Connection, Observation};
 use crate::status::stall;
-use e2d_agent::continuity::{Compared, Comparison, Discontinuity, Finding, Method};
+use e2d_agent::continuity::{Compared, Comparison, Discontinuity, Finding};
 use e2d_agent::lease::Response;
 use e2d_agent::lineage::Recorded;
-use e2d_agent::{ChainBreak, DeltaEvent, EtcdPoll, Problem};
+use e2d_agent::{DeltaEvent, EtcdPoll, HashRound, Problem};
+use e2d_backup::restorable::Links;
 use e2d_core::base::time::Moment;
 use e2d_core::decision::action::{Action, Kind};
-use e2d_core::observe::{Member, Proof, StorePollError};
+use e2d_core::observe::{Member, StorePollError};
 use e2d_core::state::node_state::DatabaseSize;
 use e2d_etcd::client::{AlarmKind, Consistency};
 use e2d_terminal::exit::Failure;
@@ -59,31 +61,34 @@ impl Driver {
                 }
                 session.auth_error = state.err();
             }
-            SessionEvent::Deltas(DeltaProgress::Restarted(revision, cause)) => {
-                self.agent.on_deltas(DeltaEvent::Restarted(revision, cause));
-            }
+            SessionEvent::Deltas(DeltaProgress::Restarted(at)) => self.agent.on_deltas(DeltaEvent::Restarted(at)),
+            SessionEvent::Deltas(DeltaProgress::Contradicted(at)) => self.agent.on_deltas(DeltaEvent::Contradicted(at)),
             SessionEvent::Deltas(DeltaProgress::Uploaded(upload)) => self.agent.on_deltas(DeltaEvent::Uploaded(upload)),
             SessionEvent::Deltas(report) => progress::on_delta(&mut self.agent.world, &mut self.numbers, report),
-            SessionEvent::Audited(audited) => {
-                match &audited.result {
-                    Ok(found) => self.agent.on_audit(&audited.duty, found.overlap),
-                    Err(_) => self.agent.on_audit_failed(),
-                }
-                if let Proof::Fails(revision) = audited.proof {
-                    let why = format!("the backups have another checksum than etcd at revision {revision}");
-                    self.agent.on_deltas(DeltaEvent::Restarted(revision, ChainBreak::Diverged(why)));
-                }
-                let needs_poll = self.backups.on_audit(&mut self.agent.world, audited);
-                if needs_poll {
-                    self.agent.request_store_poll();
-                }
-            }
+            SessionEvent::Audited(audited) => self.on_audit(audited),
             SessionEvent::Done { decision, action, outcome } => {
                 if action.kind() == Kind::Archive {
                     requests::answer(std::mem::take(&mut session.saving), &outcome);
                 }
                 self.on_action_done(decision, &action, outcome);
             }
+        }
+    }
+
+    fn on_audit(&mut self, audited: Audited) {
+        if let Ok(found) = &audited.result {
+            let checksum = match found.links {
+                Some(Links::Whole { checksum, .. }) => Some(checksum),
+                _ => None,
+            };
+            self.agent.on_audit(&audited.duty, audited.proof, checksum, found.has_other_history);
+        } else {
+            self.agent.on_audit_failed();
+        }
+
+        let needs_poll = self.backups.on_audit(&mut self.agent.world, audited);
+        if needs_poll {
+            self.agent.request_store_poll();
         }
     }
 
@@ -146,6 +151,11 @@ impl Driver {
                 self.agent.on_epoch_begun(result.map(|recorded| recorded.lineage));
                 failure
             }
+            TaskResult::BranchBegun(result) => {
+                let failure = result.as_ref().err().cloned();
+                self.agent.on_branch_begun(result);
+                failure
+            }
         };
 
         if let Some(Problem { reason, message }) = failure {
@@ -167,8 +177,8 @@ impl Driver {
     fn log_comparison(&self, comparison: Comparison, result: &Result<Compared, Problem>) {
         let is_standby = self.agent.election().term().is_none();
         match result.as_ref().map(|compared| &compared.finding) {
-            Ok(Finding::Continues(revision)) if comparison.method == Method::AllKeys => {
-                tracing::info!(%revision, "etcd has the same keys as the backups");
+            Ok(Finding::Continues(checkpoint)) if comparison == Comparison::LastBackup || !self.agent.has_proof() => {
+                tracing::info!(revision = %checkpoint.revision, "etcd has the same keys as the backups");
             }
             Ok(Finding::Outvoted) => {
                 let (endpoint, reason) = (&self.agent.world.me.client_url, e2d_agent::Code::SourceMemberDiffers);
@@ -210,7 +220,7 @@ impl Driver {
 
     fn on_etcd_poll(&mut self, started_at: Moment, seen: Observation) {
         let position = seen.position();
-        let Observation { status, members, quota_bytes, is_outvoted } = seen;
+        let Observation { status, members, quota_bytes, hashes } = seen;
         let alarms = status.alarms();
         let members = members.into_iter().map(|member| Member {
             id: member.id,
@@ -228,13 +238,13 @@ impl Driver {
             members: members.collect(),
             has_corrupt_alarm: alarms.iter().any(|alarm| alarm.kind == AlarmKind::Corrupt),
             full: alarms.iter().filter(|alarm| alarm.kind == AlarmKind::NoSpace).map(|alarm| alarm.member).collect(),
+            hashes,
         });
         self.etcd_version = status.version;
 
-        if is_outvoted {
+        if hashes == HashRound::Outvoted {
             let (endpoint, reason) = (&self.agent.world.me.client_url, e2d_agent::Code::SourceMemberDiffers);
             tracing::warn!(endpoint, %reason, "this member's keys differ from most others'");
-            self.agent.on_member_outvoted();
         }
     }
 

@@ -4,6 +4,7 @@ use super::Driver;
 use crate::agent::session::Session;
 use crate::metrics::{DeltaCoverage, PublishedState};
 use crate::proto::{AGENT_PHASE, AGENT_WRITER, Condition, StatusReply};
+use crate::status::proof::Proof;
 use crate::status::{health, live};
 use e2d_agent::{Code, Problem};
 use e2d_core::base::id::Epoch;
@@ -23,6 +24,7 @@ impl Driver {
         self.agent.status_problem = (health.state != health::HEALTHY).then(|| Problem::new(&health.reason, message()));
         status.health = Some(health);
 
+        self.context.proof.send_replace(Proof::of_agent(&self.agent));
         let numbers = self.numbers.clone();
         self.published.send_replace(Arc::new(PublishedState {
             at: Instant::now(),

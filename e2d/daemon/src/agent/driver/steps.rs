@@ -5,11 +5,13 @@ use crate::agent::event::TaskResult;
 use crate::agent::session::Session;
 use crate::agent::{opening, saved};
 use crate::code::Code;
-use e2d_agent::continuity::Comparison;
+use crate::source::continuity;
+use e2d_agent::continuity::{Comparison, Discontinuity, Finding};
 use e2d_agent::lineage::NewEpoch;
-use e2d_agent::{EndCause, Rival, Step};
+use e2d_agent::{EndCause, Problem, Rival, Step};
 use e2d_core::base::id::Epoch;
 use e2d_core::decision::action::{Action, Kind};
+use e2d_core::decision::step::NewBranch;
 use e2d_support::error::chain;
 use std::sync::Arc;
 
@@ -24,6 +26,7 @@ impl Driver {
             Step::SaveRival(rival) => self.save_rival(rival),
             Step::Compare(comparison) => self.compare(comparison),
             Step::BeginEpoch(epoch) => self.begin_epoch(epoch),
+            Step::BeginBranch(new) => self.begin_branch(new),
             Step::CancelTask => self.task = None,
             Step::StartSession { epoch, began } => self.start_session(epoch, began),
             Step::EndSession { why, cancels_snapshot } => self.end_session(why, cancels_snapshot).await,
@@ -53,12 +56,22 @@ impl Driver {
     fn compare(&mut self, comparison: Comparison) {
         let (context, remembered) = (self.context.clone(), self.remembered.clone());
         let Some(connection) = context.connection.borrow().clone() else { return };
+        let is_standby = self.agent.election().term().is_none();
         self.task = spawn(async move {
-            TaskResult::Compared(
-                comparison,
-                Box::new(opening::compare(&context, &connection, comparison, remembered).await),
-            )
+            let result = opening::compare(&context, &connection, comparison, remembered).await;
+
+            let finding = result.as_ref().ok().map(|(compared, _)| &compared.finding);
+            if is_standby && matches!(finding, Some(Finding::Broken(Discontinuity::Compacted(_)))) {
+                continuity::track_from_now(&context.engine, &connection).await;
+            }
+            TaskResult::Compared(comparison, Box::new(result))
         });
+    }
+
+    fn begin_branch(&mut self, new: Box<NewBranch>) {
+        let engine = self.context.engine.clone();
+        let failed = |error| Problem::new(e2d_agent::Code::BackupPending, format!("cannot begin a branch: {error}"));
+        self.task = spawn(async move { TaskResult::BranchBegun(engine.begin_branch(&new).await.map_err(failed)) });
     }
 
     fn begin_epoch(&mut self, epoch: NewEpoch) {

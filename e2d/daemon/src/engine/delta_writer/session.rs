@@ -3,11 +3,10 @@
 use super::start::{Start, check_start, find_start};
 use super::{RETRY_DELAY, Recording, RecordingReceiver};
 use crate::engine::branch::stream_of;
-use crate::engine::live_checksums::Follower;
+use crate::engine::live_checksums::{Follower, records};
 use crate::engine::progress::DeltaProgress;
 use crate::engine::{Engine, Etcd, STOPPING_INTERVAL};
-use crate::source::continuity::changes;
-use e2d_agent::Upload;
+use e2d_agent::{Checkpoint, Upload};
 use e2d_backup::checksum::Checksum;
 use e2d_backup::database::{Lease, Record};
 use e2d_backup::delta::{CheckedDelta, Delta, EncodedDelta, RevisionDigest, WriteError, Writer};
@@ -85,8 +84,8 @@ pub(super) struct Session {
     interval: Duration,
     /// Whether the batch has changes that already waited for an agent's election and proof.
     is_overdue: bool,
-    /// Whether standbys compare the deltas with their own etcd.
-    needs_change_sums: bool,
+    /// Whether something else than this process can restore etcd.
+    is_foreign: bool,
     stopping: CancellationToken,
     size_bytes: usize,
     leases: HashSet<i64>,
@@ -108,8 +107,6 @@ struct Batch {
     bytes: usize,
     /// The checksum of etcd's keys at `follows`, and at each revision of `records`.
     checksums: Vec<Checksum>,
-    /// The sum of the changes, which an agent's standbys compare with their own etcd's.
-    change_sum: e2d_agent::Checksum,
     /// When the first change arrived.
     since: Option<Instant>,
     /// When the last change arrived.
@@ -119,16 +116,7 @@ struct Batch {
 impl Batch {
     fn after(joint: &RevisionDigest, checksum: Checksum) -> Self {
         let (follows, joint, last_change_at) = (joint.revision(), joint.digest(), Timestamp::default());
-        Self {
-            follows,
-            joint,
-            records: Vec::new(),
-            bytes: 0,
-            checksums: vec![checksum],
-            change_sum: e2d_agent::Checksum::default(),
-            since: None,
-            last_change_at,
-        }
+        Self { follows, joint, records: Vec::new(), bytes: 0, checksums: vec![checksum], since: None, last_change_at }
     }
 }
 
@@ -169,7 +157,7 @@ impl Session {
             stored: end.joint,
             interval: snapshots.delta_interval,
             is_overdue,
-            needs_change_sums: E::IS_FOREIGN,
+            is_foreign: E::IS_FOREIGN,
             stopping: engine.stopping.clone(),
             size_bytes: snapshots.delta_bytes,
             leases: HashSet::new(),
@@ -250,7 +238,7 @@ impl Session {
     fn add_revision(&mut self, changes: Vec<Change>) -> Result<(), SessionEnd> {
         let Some(revision) = changes.first().map(|change| change.revision) else { return Ok(()) };
         let previous = self.joint.revision();
-        let records = changes::records(changes);
+        let records = records(changes);
 
         let is_replay = revision <= previous && self.batch.records.is_empty();
         if is_replay {
@@ -265,7 +253,7 @@ impl Session {
 
         if revision.0 != previous.0 + 1 {
             // An agent's etcd may have been restored behind a proxy. A node restores its etcd itself.
-            let end = if self.recording.branch.is_some() { SessionEnd::Broken } else { SessionEnd::Diverged };
+            let end = if self.is_foreign { SessionEnd::Diverged } else { SessionEnd::Broken };
             return Err(end(self.batch.follows, format!("the watch jumped from revision {previous} to {revision}")));
         }
 
@@ -282,9 +270,6 @@ impl Session {
 
         for record in records {
             self.joint.add(&record);
-            if self.needs_change_sums {
-                self.batch.change_sum += changes::checksum(&record);
-            }
             self.batch.bytes += record.value.len();
             self.batch.records.push(record);
         }
@@ -300,9 +285,9 @@ impl Session {
         wanted: &mut RecordingReceiver,
     ) -> Result<(), SessionEnd> {
         let recording = self.recording;
-        let Batch { follows, change_sum: checksum, bytes, .. } = self.batch;
-        let replay_bytes = (bytes + self.batch.records.len() * CHANGE_COST_BYTES) as u64;
-        let upload = Upload { follows, last: self.joint.revision(), checksum, replay_bytes };
+        let end = Checkpoint { revision: self.joint.revision(), checksum: self.checksum };
+        let replay_bytes = (self.batch.bytes + self.batch.records.len() * CHANGE_COST_BYTES) as u64;
+        let upload = Upload { end, replay_bytes };
 
         let deadline = async {
             cancelled(wanted, recording).await;

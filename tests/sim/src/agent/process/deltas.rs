@@ -2,15 +2,23 @@
 
 use super::{Process, SessionWork};
 use crate::agent::store::{Delta, Request};
-use crate::agent::{Mutant, Sim, invariants};
-use e2d_agent::{ChainBreak, DeltaEvent, Upload};
+use crate::agent::{Link, Mutant, Sim, invariants};
+use e2d_agent::{DeltaEvent, Upload};
 use e2d_core::base::id::Revision;
 use e2d_core::plan::deltas::{self, DeltaStream};
+use e2d_core::protocol::branches;
 use std::time::Duration;
 
 /// The most revisions in one delta, so that catching up takes time.
 const MAX_BATCH: i64 = 60;
 const RETRY_DELAY: Duration = Duration::from_secs(2);
+
+enum ChainBreak {
+    /// Changes are missing after a compaction.
+    Gap,
+    /// etcd's history is not that of the stored deltas at this revision.
+    Diverged(Revision),
+}
 
 #[derive(Default)]
 pub(super) struct DeltaWriter {
@@ -30,17 +38,22 @@ pub(super) struct DeltaWriter {
 impl Process {
     pub(super) fn write_delta(&mut self, sim: &mut Sim) {
         let Some(mut writer) = self.session.as_mut().map(|session| std::mem::take(&mut session.deltas)) else { return };
-        if let Err(cause) = self.fill_batch(sim, &mut writer) {
-            let revision = self.start_of_new_chain(sim, &cause);
-            sim.note(|| format!("agent{} restarts its deltas at {revision}: {cause:?}", self.owner.host));
-            invariants::on_gap(sim, self);
-            (writer.new_chain, writer.stored) = (Some(revision), None);
-            self.agent.on_deltas(DeltaEvent::Restarted(revision, cause));
+        match self.fill_batch(sim, &mut writer) {
+            Ok(()) => {}
+            Err(ChainBreak::Diverged(revision)) => self.agent.on_deltas(DeltaEvent::Contradicted(revision)),
+            Err(ChainBreak::Gap) => {
+                let revision = self.start_of_new_chain(sim);
+                sim.note(|| format!("agent{} restarts its deltas at {revision}", self.owner.host));
+                invariants::on_gap(sim, self);
+                (writer.new_chain, writer.stored) = (Some(revision), None);
+                self.agent.on_deltas(DeltaEvent::Restarted(revision));
+            }
         }
 
         match (writer.pending, self.session_number()) {
             (Some(delta), Some(session)) if self.passes_fence(sim) => {
-                let delay = self.uplink_latency(sim, true);
+                let is_held = sim.hosts[self.owner.host].link == Link::HoldsDeltas;
+                let delay = if is_held { sim.millis(20_000..45_000) } else { self.uplink_latency(sim, true) };
                 self.send(sim, delay, Request::PutDelta { session, delta });
             }
             _ => self.continue_after(sim, self.batch_time(sim), SessionWork::WriteDelta),
@@ -51,11 +64,11 @@ impl Process {
     }
 
     /// An earlier writer may have begun a chain after the same gap.
-    fn start_of_new_chain(&self, sim: &Sim, cause: &ChainBreak) -> Revision {
+    fn start_of_new_chain(&self, sim: &Sim) -> Revision {
         let cluster = &sim.clusters[self.cluster(sim)];
         let last = sim.store.deltas_after(self.agent.epoch(), Revision(0)).next_back().map(|delta| delta.keys.revision);
 
-        let later_end = last.filter(|last| *cause == ChainBreak::Gap && *last >= cluster.compacted);
+        let later_end = last.filter(|last| *last >= cluster.compacted);
         later_end.map_or(cluster.keys.revision, |end| end.min(cluster.keys.revision))
     }
 
@@ -75,6 +88,7 @@ impl Process {
             let stream = DeltaStream { from, ..wanted };
             let overtaken = self.overtaken_end(sim, stream).filter(|_| writer.new_chain < Some(wanted.from));
             let end = overtaken.map_or_else(|| self.open_watch(sim, stream), Ok)?;
+            self.checksum_at(sim, end).map_err(|_| ChainBreak::Diverged(end))?;
             invariants::on_watch(sim, self, wanted.place.epoch, end);
             writer.snapshot = overtaken.map(|_| from);
             (writer.stored, writer.received) = (Some(end), end);
@@ -93,7 +107,9 @@ impl Process {
         writer.received = cluster.keys.revision.min(Revision(follows.0 + MAX_BATCH));
         if writer.received > follows {
             let keys = sim.histories.at(cluster.keys, writer.received);
-            writer.pending = Some(Delta { epoch: wanted.place.epoch, follows, keys, written_at: sim.now() });
+            let (epoch, branch) = (wanted.place.epoch, branches::own(&self.agent.world));
+            let is_corrupt = self.index_at(follows).is_some_and(|index| index.is_corrupt);
+            writer.pending = Some(Delta { epoch, branch, follows, keys, is_corrupt, written_at: sim.now() });
         }
         Ok(())
     }
@@ -123,21 +139,21 @@ impl Process {
             return Err(ChainBreak::Gap);
         }
         if joint.is_some_and(|keys| cluster.keys.revision > end && !sim.histories.contains(cluster.keys, keys)) {
-            return Err(ChainBreak::Diverged(format!("revision {end} differs from the stored delta")));
+            return Err(ChainBreak::Diverged(end));
         }
         Ok(end)
     }
 
     pub(super) fn on_delta_put(&mut self, sim: &mut Sim, is_stored: bool) {
         let Some(session) = &mut self.session else { return };
-        let Some(Delta { follows, keys, .. }) = session.deltas.pending.take_if(|_| is_stored) else {
+        let Some(Delta { keys, is_corrupt, .. }) = session.deltas.pending.take_if(|_| is_stored) else {
             return self.continue_after(sim, RETRY_DELAY, SessionWork::WriteDelta);
         };
         session.deltas.stored = Some(keys.revision);
         session.last_upload_at = sim.now();
 
-        let checksum = sim.histories.checksum(keys, follows);
-        self.agent.on_deltas(DeltaEvent::Uploaded(Upload { follows, last: keys.revision, checksum, replay_bytes: 0 }));
+        let end = sim.histories.checkpoint(keys, is_corrupt);
+        self.agent.on_deltas(DeltaEvent::Uploaded(Upload { end, replay_bytes: 0 }));
 
         let is_batch_full = sim.clusters[self.cluster(sim)].keys.revision.0 - keys.revision.0 >= MAX_BATCH;
         let delay = if is_batch_full { Duration::ZERO } else { self.batch_time(sim) };

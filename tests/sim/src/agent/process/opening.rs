@@ -1,30 +1,32 @@
-//! Models the work before a session: comparing etcd with the backups, and beginning an epoch.
+//! Models the work before a session: comparing etcd with the backups, and beginning an epoch and a branch.
 
 use super::{Process, Work};
-use crate::agent::etcd::{CLUSTER_ID, Keys};
-use crate::agent::store::{RestorePoint, Snapshot};
+use crate::agent::etcd::CLUSTER_ID;
+use crate::agent::store::Snapshot;
 use crate::agent::{Mutant, Sim, invariants};
-use e2d_agent::continuity::{
-    Compared, Comparison, Discontinuity, Finding, Method, Opinion, StoredEpoch, judge_difference,
-};
+use e2d_agent::continuity::{Compared, Comparison, Discontinuity, Finding, Opinion, StoredEpoch, judge_difference};
 use e2d_agent::lineage::{Epochs, NewEpoch, Recorded, ReplicaLineage};
-use e2d_agent::{Checksum, Code, Problem};
-use e2d_core::base::id::{Epoch, Revision};
-use e2d_core::observe::Version;
+use e2d_agent::{Checkpoint, Code, Problem};
+use e2d_core::base::id::Nonce;
+use e2d_core::decision::step::NewBranch;
+use e2d_core::observe::{StoredBranches, Version};
 use e2d_core::state::lineage::Lineage;
 use rand::RngExt;
+use std::time::Duration;
 
 pub(in crate::agent) enum TaskWork {
     ReadStore(Comparison),
-    /// The database is downloaded and replayed.
-    CompareKeys(Comparison, Box<RestorePoint>),
+    /// All of etcd's keys have been read.
+    CompareKeys(Comparison, Checkpoint),
     BeginEpoch(NewEpoch),
+    BeginBranch(Box<NewBranch>),
 }
 
 /// The store as the last comparison read it.
 pub(super) struct Opened {
     epochs: Epochs,
     version: Option<Version>,
+    record: StoredBranches,
     /// Whether the replica was unreachable, and the host had never seen an epoch.
     cannot_know_lineage: bool,
 }
@@ -42,15 +44,25 @@ impl Process {
     pub(super) fn advance_task(&mut self, sim: &mut Sim, work: TaskWork) {
         let (comparison, progress) = match work {
             TaskWork::ReadStore(comparison) => (comparison, self.begin_comparison(sim, comparison)),
-            TaskWork::CompareKeys(comparison, point) => (comparison, self.compare_keys(sim, &point)),
+            TaskWork::CompareKeys(comparison, backups) => (comparison, self.compare_keys(sim, backups)),
             TaskWork::BeginEpoch(epoch) => {
                 let begun = self.begin_epoch(sim, epoch).map_err(problem);
                 self.task = None;
                 return self.agent.on_epoch_begun(begun);
             }
+            TaskWork::BeginBranch(new) => {
+                let begun = self.begin_branch(sim, &new).map_err(problem);
+                self.task = None;
+                return self.agent.on_branch_begun(begun);
+            }
         };
 
         let Some(finding) = progress.transpose() else { return };
+        let is_standby = self.agent.election().term().is_none();
+        if is_standby && matches!(finding, Ok(Finding::Broken(Discontinuity::Compacted(_)))) {
+            drop(self.checksum_at(sim, sim.clusters[self.cluster(sim)].keys.revision));
+        }
+
         let compared = finding.and_then(|finding| self.finish_comparison(sim, comparison, finding));
         sim.note(|| {
             format!("agent{} finds {:?}", self.owner.host, compared.as_ref().map(|compared| &compared.finding))
@@ -62,31 +74,51 @@ impl Process {
     fn begin_comparison(&mut self, sim: &mut Sim, comparison: Comparison) -> Progress {
         self.has_compared_all_keys = false;
         self.serving_member(sim).ok_or("etcd does not answer")?;
-        if let (Method::Checksum { after, expected }, Some(until)) = (comparison.method, comparison.until) {
-            return Ok(Some(self.compare_checksum(sim, after, until, expected)));
+        if let Comparison::Reported(reported) = comparison {
+            return Ok(self.scan(sim, comparison, reported, Duration::ZERO));
         }
 
-        let (epoch, claim) = match self.open_store(sim)?.current() {
-            Ok(lineage) => (lineage.epoch, lineage.claim.nonce),
+        let epoch = match self.open_store(sim)?.current() {
+            Ok(lineage) => lineage.epoch,
             Err(why) => return Ok(Some(Finding::Broken(why))),
         };
         let Some(base) = sim.store.newest_snapshot(epoch) else {
             return Ok(Some(Finding::Broken(Discontinuity::NoSnapshot)));
         };
 
-        let proved = match comparison.method {
-            Method::Deltas { claim: proved_claim, after } if proved_claim == claim => Some(after),
-            _ => None,
+        let last_delta = sim.store.deltas_after(epoch, base.keys.revision).next_back();
+        let (last, download_time) = match last_delta {
+            Some(delta) => (sim.histories.checkpoint(delta.keys, delta.is_corrupt), Duration::ZERO),
+            None => (sim.histories.checkpoint(base.keys, base.is_corrupt), self.read_checksum(sim, &base)?),
         };
-        let known = base.keys.revision.max(proved.unwrap_or_default());
-        let last_stored = sim.store.deltas_after(epoch, known).next_back().map_or(known, |delta| delta.keys.revision);
-        let target = comparison.until.unwrap_or(last_stored);
+        Ok(self.scan(sim, comparison, last, download_time))
+    }
 
-        match (proved, comparison.method) {
-            (Some(after), _) => Ok(Some(self.compare_deltas(sim, epoch, after, target))),
-            (None, Method::AllKeys) => self.download(sim, comparison, base, target.max(base.keys.revision)),
-            (None, _) => Ok(Some(Finding::ChangesDiffer)),
+    /// Returns how long it takes to get a snapshot's checksum, which only its verification records.
+    fn read_checksum(&self, sim: &mut Sim, snapshot: &Snapshot) -> Result<Duration, &'static str> {
+        if snapshot.is_verified {
+            return Ok(Duration::ZERO);
         }
+        if sim.hosts[self.owner.host].is_disk_full {
+            return Err("the scratch disk is full");
+        }
+
+        invariants::on_download(sim, self.owner.host);
+        Ok(sim.transfer_time(self.owner.host))
+    }
+
+    /// Returns a finding only if etcd lacks the revision.
+    fn scan(&self, sim: &mut Sim, comparison: Comparison, backups: Checkpoint, mut delay: Duration) -> Option<Finding> {
+        if let Err(why) = self.check_revision(sim, backups.revision) {
+            return Some(Finding::Broken(why));
+        }
+
+        if self.index_at(backups.revision).is_none() {
+            invariants::on_download(sim, self.owner.host);
+            delay += sim.scan_time();
+        }
+        self.schedule(sim, delay, Work::Task(self.started, TaskWork::CompareKeys(comparison, backups)));
+        None
     }
 
     fn open_store(&mut self, sim: &mut Sim) -> Result<&Epochs, &'static str> {
@@ -105,7 +137,8 @@ impl Process {
 
         let cannot_know_lineage = sim.replica.is_down && sim.hosts[self.owner.host].last_epoch.is_none();
         let version = sim.store.lineage.as_ref().map(|(version, _)| version.clone());
-        Ok(&self.opened.insert(Opened { epochs, version, cannot_know_lineage }).epochs)
+        let record = sim.store.branches.clone();
+        Ok(&self.opened.insert(Opened { epochs, version, record, cannot_know_lineage }).epochs)
     }
 
     fn remember(&mut self, sim: &mut Sim, seen: &Recorded) {
@@ -113,124 +146,70 @@ impl Process {
         self.remembered = Some(seen.clone());
     }
 
-    fn compare_checksum(&self, sim: &Sim, after: Revision, until: Revision, expected: Checksum) -> Finding {
-        let cluster = &sim.clusters[self.cluster(sim)];
-        if cluster.keys.revision < until {
-            Finding::ChangesDiffer
-        } else if after < cluster.compacted {
-            Finding::ChangesUnavailable
-        } else if sim.histories.checksum(sim.histories.at(cluster.keys, until), after) == expected {
-            Finding::Continues(until)
-        } else {
-            Finding::ChangesDiffer
-        }
-    }
-
-    fn compare_deltas(&self, sim: &Sim, epoch: Epoch, after: Revision, until: Revision) -> Finding {
-        if until <= after {
-            return Finding::Continues(after);
-        }
-
-        let mut expected = Checksum::default();
-        let mut summed = after;
-        for delta in sim.store.deltas_after(epoch, after) {
-            let last = delta.keys.revision.min(until);
-            if delta.follows <= summed && summed < last {
-                expected += sim.histories.checksum(sim.histories.at(delta.keys, last), summed);
-                summed = last;
-            }
-        }
-        if summed < until { Finding::ChangesUnavailable } else { self.compare_checksum(sim, after, until, expected) }
-    }
-
-    fn download(&mut self, sim: &mut Sim, comparison: Comparison, base: Snapshot, target: Revision) -> Progress {
-        if base.is_verified
-            && let Err(why) = self.read_keys(sim, target)
-        {
-            return Ok(Some(Finding::Broken(why)));
-        }
-        if sim.hosts[self.owner.host].is_disk_full {
-            return Err("the scratch disk is full");
-        }
-
-        let point = sim.store.restore(&sim.histories, base, target);
-        if point.keys.revision < target {
-            return Ok(Some(Finding::Broken(Discontinuity::Unreadable("a delta is missing".to_owned()))));
-        }
-
-        invariants::on_download(sim, self.owner.host);
-        let delay = sim.transfer_time(self.owner.host);
-        self.schedule(sim, delay, Work::Task(self.started, TaskWork::CompareKeys(comparison, Box::new(point))));
-        Ok(None)
-    }
-
-    fn read_keys(&self, sim: &Sim, revision: Revision) -> Result<Keys, Discontinuity> {
-        let cluster = &sim.clusters[self.cluster(sim)];
-        if revision > cluster.keys.revision {
-            return Err(Discontinuity::Behind(revision));
-        }
-        if revision < cluster.compacted {
-            return Err(Discontinuity::Compacted(revision));
-        }
-        Ok(sim.histories.at(cluster.keys, revision))
-    }
-
-    fn compare_keys(&mut self, sim: &Sim, point: &RestorePoint) -> Progress {
+    fn compare_keys(&mut self, sim: &Sim, backups: Checkpoint) -> Progress {
         let own = self.serving_member(sim).ok_or("etcd does not answer")?;
-        let revision = point.keys.revision;
-        let is_same_history = match self.read_keys(sim, revision) {
-            Ok(keys) => !point.is_mixed && sim.histories.contains(keys, point.keys),
+        let revision = backups.revision;
+        let found = match self.checksum_at(sim, revision) {
+            Ok(found) => found,
             Err(why) => return Ok(Some(Finding::Broken(why))),
         };
 
         self.has_compared_all_keys = true;
-        let cluster = &sim.clusters[self.cluster(sim)];
-        let is_corrupt = |member: usize| cluster.members[member].is_corrupt;
-        let has_backups_keys = |member| is_same_history && is_corrupt(member) == point.base.is_corrupt;
-        if has_backups_keys(own) {
-            return Ok(Some(Finding::Continues(revision)));
+        if found == backups {
+            return Ok(Some(Finding::Continues(backups)));
         }
 
-        let opinion = |member| {
-            if !cluster.serves(member) {
-                Opinion::NoAnswer
-            } else if has_backups_keys(member) {
-                Opinion::AsBackups
-            } else if is_corrupt(member) == is_corrupt(own) {
-                Opinion::AsConnectedMember
-            } else {
-                Opinion::Neither
-            }
+        let cluster = &sim.clusters[self.cluster(sim)];
+        let keys = sim.histories.at(cluster.keys, revision);
+        let opinion = |member: usize| match sim.histories.checkpoint(keys, cluster.members[member].is_corrupt) {
+            _ if !cluster.serves(member) || revision < cluster.compacted => Opinion::NoAnswer,
+            theirs if theirs == backups => Opinion::AsBackups,
+            theirs if theirs == found => Opinion::AsConnectedMember,
+            _ => Opinion::Neither,
         };
         let others = self.endpoints(sim).filter(|member| *member != own && !sim.is(Mutant::OneMemberDecides));
         Ok(Some(judge_difference(revision, &others.map(opinion).collect::<Vec<_>>())))
     }
 
     fn finish_comparison(&self, sim: &Sim, comparison: Comparison, finding: Finding) -> Result<Compared, &'static str> {
-        let has_read_store = !matches!(comparison.method, Method::Checksum { .. });
-        let latest = self.opened.as_ref().filter(|_| has_read_store).and_then(|opened| opened.epochs.latest());
-        let Some(latest) = latest else { return Ok(Compared { stored: None, finding }) };
+        let Some(opened) = self.opened.as_ref().filter(|_| comparison == Comparison::LastBackup) else {
+            return Ok(finding.into());
+        };
         if !sim.reaches_store(self.owner.host) {
             return Err("the store is unreachable");
         }
 
-        let epoch = latest.lineage.epoch;
-        if let (Finding::Continues(revision), None) = (&finding, comparison.until)
-            && sim.store.deltas_after(epoch, *revision).next().is_some()
-        {
-            return Err("a previous writer's delta has arrived");
+        let stored = opened.epochs.latest().map(|latest| {
+            let at_snapshot = sim.store.newest_snapshot(latest.lineage.epoch).map(|snapshot| snapshot.position);
+            StoredEpoch {
+                lineage: Box::new(latest.lineage.clone()),
+                position: at_snapshot.or(latest.start_position()),
+                etcd: sim.clusters[self.cluster(sim)].position(),
+            }
+        });
+        Ok(Compared { stored, record: opened.record.clone(), ..finding.into() })
+    }
+
+    fn begin_branch(&self, sim: &mut Sim, new: &NewBranch) -> Result<StoredBranches, &'static str> {
+        if !sim.reaches_store(self.owner.host) || sim.store.is_full || !self.passes_fence(sim) {
+            return Err("cannot write the branch record");
+        }
+        if sim.store.branches.version != new.replaces {
+            return Err("the branch record has changed");
         }
 
-        let stored = StoredEpoch {
-            lineage: Box::new(latest.lineage.clone()),
-            position: sim.store.newest_snapshot(epoch).map(|snapshot| snapshot.position).or(latest.start_position()),
-            etcd: sim.clusters[self.cluster(sim)].position(),
-        };
-        Ok(Compared { stored: Some(stored), finding })
+        let record = StoredBranches::new(new.record.with_branch(new.branch, Nonce(0)), Some(sim.store.next_version()));
+        if !sim.is(Mutant::BranchesAreIgnored) {
+            sim.store.branches = record.clone();
+            sim.store.end_branch(&sim.histories, new.branch.epoch, new.branch.from);
+        }
+        invariants::on_branch(sim, self.owner.host);
+        Ok(record)
     }
 
     fn begin_epoch(&mut self, sim: &mut Sim, mut epoch: NewEpoch) -> Result<Lineage, &'static str> {
-        let Opened { epochs, version, cannot_know_lineage } = self.opened.as_ref().ok_or("the store was not read")?;
+        let Opened { epochs, version, cannot_know_lineage, .. } =
+            self.opened.as_ref().ok_or("the store was not read")?;
         if !sim.reaches_store(self.owner.host) || sim.store.is_full || !self.passes_fence(sim) {
             return Err("cannot write the lineage object");
         }

@@ -3,12 +3,13 @@
 use super::deltas::DeltaWriter;
 use super::{Process, Work};
 use crate::agent::store::Snapshot;
-use crate::agent::{COPY, Mutant, Sim, invariants};
+use crate::agent::{COPY, Sim, invariants};
 use e2d_agent::drill::{Votes, members_to_ask};
 use e2d_agent::{Assignments, Outcome};
 use e2d_core::base::id::{Digest, SnapshotId};
 use e2d_core::base::time::Moment;
 use e2d_core::decision::action::{Action, Kind};
+use e2d_core::observe::Proof;
 use e2d_core::protocol::audit::{self, Duty};
 use rand::RngExt;
 use std::time::Duration;
@@ -52,6 +53,7 @@ impl Process {
             is_auditing: false,
         });
         self.agent.allow_drills();
+        self.request_hashes(sim);
         self.continue_after(sim, Duration::ZERO, SessionWork::WriteDelta);
     }
 
@@ -164,6 +166,9 @@ impl Process {
         snapshot.is_verified = true;
 
         let revision = snapshot.keys.revision;
+        if snapshot.is_corrupt {
+            sim.ledger.rot_hidden_at = sim.queue.now();
+        }
         sim.store.reindex(&sim.histories);
         Ok(Outcome::Snapshot(revision))
     }
@@ -173,9 +178,7 @@ impl Process {
         self.check_writable(sim)?;
 
         let cluster = &sim.clusters[self.cluster(sim)];
-        let asks_others = !sim.is(Mutant::DrillAsksOwnMember);
-        let others: Vec<_> =
-            self.endpoints(sim).filter(|member| asks_others && *member != own && cluster.serves(*member)).collect();
+        let others: Vec<_> = self.endpoints(sim).filter(|member| *member != own && cluster.serves(*member)).collect();
 
         let mut hashes = members_to_ask(&own, &others).map(|member| cluster.members[*member].is_corrupt);
         let mut votes = Votes::new(hashes.next().ok_or("no member answers")?);
@@ -221,10 +224,19 @@ impl Process {
         }
 
         let point = sim.store.restore_point(&sim.histories, duty.membership.epoch);
-        self.agent.on_audit(duty, point.and_then(|point| point.overlap));
+        let proof = point.map_or(Proof::Inconclusive, |point| self.prove(sim, &point));
+        let end = point.map(|point| sim.histories.checkpoint(point.keys, point.base.is_corrupt));
+        let has_other_history = point.is_some_and(|point| sim.store.has_other_history(&sim.histories, &point));
+
+        self.agent.on_audit(duty, proof, end.map(|end| end.checksum), has_other_history);
+        self.agent.world.observe_proof(proof, has_other_history, at);
         self.agent.world.observe_audit(duty, at, point.map(|point| point.keys.revision));
         if audit::loss(&self.agent.world).is_some() {
             self.agent.request_store_poll();
+        }
+
+        if let Some(session) = self.session.as_mut().filter(|_| proof == Proof::Inconclusive) {
+            session.audited = Some((*duty, at + AUDIT_RETRY_DELAY - sim.setup.audit_interval()));
         }
     }
 }
