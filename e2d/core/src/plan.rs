@@ -49,6 +49,7 @@ use crate::decision::reason::Reason;
 use crate::decision::report::{Line, Report};
 use crate::decision::step::{Step, Wait};
 use crate::observe::{Gate, World};
+use crate::protocol::copies;
 use crate::protocol::query::deltas::DeltaStream;
 use crate::state::local_state::Phase;
 use crate::state::node_state::NodeState;
@@ -164,11 +165,15 @@ pub struct Schedule {
 /// Plans everything, for a driver that has called [`World::enable_branches`].
 #[must_use]
 pub fn schedule(world: &World) -> Schedule {
-    let (step, waits) = match branch::consider(world) {
+    let (step, mut waits) = match branch::consider(world) {
         Some(Ok(step)) => (Some(step), Vec::new()),
         Some(Err(wait)) => (None, vec![wait]),
         None => (None, Vec::new()),
     };
+
+    if waits.is_empty() && copies::may_be_fenced(world) {
+        waits.push(Wait::MayBeCopy);
+    }
     Schedule { plan: plan(world), step, waits }
 }
 

@@ -11,6 +11,7 @@ use e2d_core::decision::step::{NewBranch, Step, Wait};
 use e2d_core::observe::{BackupComparison, Finding, Process, StoredBranches};
 use e2d_core::plan::Track;
 use e2d_core::protocol::branches::{FinalBranch, final_branch, known_final_branch, may_lag};
+use e2d_core::protocol::liveness::BranchReads;
 use e2d_core::state::branches::BranchId;
 use rand::RngExt;
 
@@ -23,6 +24,7 @@ pub struct Branching {
     is_busy: bool,
     /// What its last schedule waits for.
     pub waits: Vec<Wait>,
+    pub reads: BranchReads,
     /// The oldest revision whose checksum it can know.
     pub compacted: Revision,
     /// Where its last writes go, once it has stopped etcd to shut down. `None` if it must not back them up.
@@ -104,9 +106,13 @@ fn write_branch(sim: &mut Sim, h: usize, new: &NewBranch) -> Result<StoredBranch
     let record = sim.stores[store].begin_branch(new, now).map_err(|_| "conditional write failed")?;
 
     sim.note(|| format!("store: branch {} is live: {:?}", new.branch.id, new.branch));
-    if sim.hosts[h].is_duplicate && sim.setup.scenario == Scenario::SiteFailover {
-        // S3's exception: a copy replaces a cluster that cannot reach the store.
-        sim.ledger.exempt.insert(new.branch.cluster);
+    if sim.setup.scenario == Scenario::SiteFailover {
+        // S3's exception lasts for as long as a copy replaces a cluster that could not reach the store.
+        if sim.hosts[h].is_duplicate {
+            sim.ledger.exempt.insert(new.branch.cluster);
+        } else if new.branch.is_fork() {
+            sim.ledger.exempt.remove(&new.branch.cluster);
+        }
     }
     if new.branch.is_fork() {
         sim.stores[store].newest_verified.remove(&new.branch.cluster);

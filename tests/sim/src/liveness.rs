@@ -59,7 +59,7 @@ pub(crate) fn poll(sim: &mut Sim, h: usize, boot: BootId, count: u64, at: Moment
     } else {
         Err(StorePollError::Unreachable("no answer".into()))
     };
-    if duty.reads_branches && result.is_ok() {
+    if result.as_ref().is_ok_and(|record| process.branching.reads.is_due(&duty, record, at)) {
         process.world.observe_branches(sim.stores[host.store].branches(), at);
     }
     process.world.observe_liveness(duty.cluster, at, result);

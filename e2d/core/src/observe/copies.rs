@@ -43,6 +43,8 @@ pub(crate) struct Copies {
     pub(crate) own_address: Option<SocketAddr>,
     /// Since when every poll has succeeded, and has listed this process after another.
     pub(crate) queued_since: Option<Moment>,
+    /// When a poll first listed this process.
+    pub(crate) registered_at: Option<Moment>,
     /// Outlives the record, which may be lost.
     pub(crate) fenced_by: Option<SocketAddr>,
 }

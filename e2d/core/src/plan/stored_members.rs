@@ -10,6 +10,7 @@ use crate::decision::action::Action;
 use crate::decision::reason::Reason;
 use crate::decision::verdict::Verdict;
 use crate::observe::{Version, World};
+use crate::protocol::copies;
 use crate::protocol::query::{member_list, nonces};
 use crate::state::lineage::{Lineage, LineageState};
 use std::time::Duration;
@@ -47,6 +48,11 @@ pub fn consider(world: &World) -> Verdict {
     let current_members = member_list::build(world, members);
     let is_mark_outdated = world.store_view().is_some_and(|view| view.former_mark);
     if member_list::is_same(&current_members, &stored.members) && !is_mark_outdated {
+        return Verdict::Idle;
+    }
+
+    // A copy's members are not those that a restore has to prove lost.
+    if copies::is_contested(world) {
         return Verdict::Idle;
     }
 

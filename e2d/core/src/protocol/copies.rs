@@ -22,13 +22,47 @@ const MAX_NODES: usize = 64;
 const MAX_STOP_DELAY: Duration = Duration::from_secs(25);
 
 /// What a serving process adds to the liveness record.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Registration {
     process: ServingProcess,
     /// The process that was first at the last poll, which keeps its place if the record is lost.
     predecessor: Option<ServingProcess>,
     /// Whether the earlier processes have had their time to fence this one.
     has_waited: bool,
+    /// Whether this process has been registered for that long.
+    is_established: bool,
+    voters: Voters,
+}
+
+/// This cluster's voters, each with the process that gossip shows. `None` is one that no e2d supervises.
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Voters(Vec<Option<(NodeId, Option<BootId>)>>);
+
+impl Voters {
+    fn of(world: &World) -> Self {
+        let boot_of = |node| match world.peers.get(&node) {
+            _ if Some(node) == world.node() => Some(world.me.boot),
+            peer => peer.map(|peer| peer.boot),
+        };
+        Self(health::voters(world).map(|voter| voter.node.map(|node| (node, boot_of(node)))).collect())
+    }
+
+    /// Returns whether a majority are the first processes of their nodes.
+    fn are_first(&self, record: &LivenessRecord) -> bool {
+        self.has_majority(|node, boot| first_process(record, node).is_none_or(|first| Some(first.boot) == boot))
+    }
+
+    fn are_fenced(&self, record: &LivenessRecord) -> bool {
+        let is_fenced = |node, boot: Option<BootId>| {
+            record.processes.get(&node).zip(boot).is_some_and(|(processes, boot)| processes.fenced_by(boot).is_some())
+        };
+        !self.has_majority(|node, boot| !is_fenced(node, boot))
+    }
+
+    fn has_majority(&self, is_counted: impl Fn(NodeId, Option<BootId>) -> bool) -> bool {
+        let counted = self.0.iter().filter(|voter| voter.is_none_or(|(node, boot)| is_counted(node, boot)));
+        quorum::reached(counted.count(), self.0.len())
+    }
 }
 
 pub(super) fn registration(world: &World) -> Option<Registration> {
@@ -41,11 +75,14 @@ pub(super) fn registration(world: &World) -> Option<Registration> {
 
     let copies = &world.extension().copies;
     let waited = last_poll(world).zip(copies.queued_since).map(|(poll, since)| poll.at.since(since));
+    let is_established = copies.registered_at.is_some_and(|at| world.now.since(at) >= challenge::TIMEOUT);
     let first = last_poll(world).and_then(|poll| first_process(&poll.record, world.node()?));
     Some(Registration {
         predecessor: first.filter(|first| first.boot != world.me.boot),
         process: ServingProcess { boot: world.me.boot, address: copies.own_address? },
         has_waited: waited >= Some(challenge::TIMEOUT),
+        is_established,
+        voters: Voters::of(world),
     })
 }
 
@@ -55,6 +92,9 @@ impl Registration {
         if record.processes.len() > MAX_NODES {
             record.processes.clear();
         }
+
+        // The copy of a stopped member is first too, and so is the last member of a cluster that has lost its place.
+        let may_fence = self.voters.are_first(record) || (self.is_established && !self.voters.are_fenced(record));
 
         let processes = record.processes.entry(node).or_default();
         if processes.fenced_by(self.process.boot).is_some() {
@@ -69,6 +109,10 @@ impl Registration {
             processes.serving.push(self.process);
             return;
         };
+
+        if !may_fence {
+            return;
+        }
 
         let mut others = processes.serving.split_off(position + 1);
         if self.has_waited {
@@ -100,12 +144,14 @@ pub(super) fn deregister(record: &mut LivenessRecord, node: NodeId, boot: BootId
 /// Applies a poll of the liveness record. `None` is one that failed: the other processes may not reach the store either.
 pub(super) fn observe(world: &mut World, record: Option<&LivenessRecord>) {
     let own = record.zip(world.node()).and_then(|(record, node)| record.processes.get(&node));
-    let is_queued = own.and_then(|processes| processes.position(world.me.boot)) > Some(0);
+    let position = own.and_then(|processes| processes.position(world.me.boot));
+    let is_queued = position > Some(0);
     let fenced_by = own.and_then(|processes| processes.fenced_by(world.me.boot));
 
     let now = world.now;
     let copies = &mut world.extension_mut().copies;
     copies.queued_since = is_queued.then(|| copies.queued_since.unwrap_or(now));
+    copies.registered_at = copies.registered_at.or(position.map(|_| now));
     copies.fenced_by = copies.fenced_by.or(fenced_by);
 }
 
@@ -124,20 +170,27 @@ pub(crate) fn is_outranked(world: &World) -> bool {
 ///
 /// Fewer are not enough: the copy of a member that is stopped comes first too.
 pub(crate) fn is_original(world: &World) -> bool {
-    let Some(poll) = last_poll(world).filter(|_| !is_outranked(world)) else { return false };
+    !is_outranked(world) && last_poll(world).is_some_and(|poll| Voters::of(world).are_first(&poll.record))
+}
 
-    let boot_of = |node| match world.peers.get(&node) {
-        _ if Some(node) == world.node() => Some(world.me.boot),
-        peer => peer.map(|peer| peer.boot),
-    };
-    let is_first = |node| first_process(&poll.record, node).is_none_or(|first| Some(first.boot) == boot_of(node));
-    let originals = health::voters(world).filter(|voter| voter.node.is_none_or(is_first));
-    quorum::reached(originals.count(), health::voters(world).count())
+/// Returns whether the last poll showed that another cluster on the same disks may come first.
+pub(crate) fn is_contested(world: &World) -> bool {
+    let takes_part = world.advertises_name() || world.extension().branching.is_some();
+    takes_part && last_poll(world).is_some_and(|poll| !Voters::of(world).are_first(&poll.record))
 }
 
 /// Like [`is_original`], by a poll that started after `since`. An earlier one may precede this process's fence.
 pub(crate) fn is_original_since(world: &World, since: Moment) -> bool {
     last_poll(world).is_some_and(|poll| poll.at >= since) && is_original(world)
+}
+
+/// Returns whether this named member serves, but another cluster on the same disks may yet fence it.
+pub(crate) fn may_be_fenced(world: &World) -> bool {
+    let has_own_name = |own| membership::moved_from(world, &own).is_none();
+    let is_checked = world.advertises_name() && world.policy.has_store && world.state.place.is_some_and(has_own_name);
+    let is_recent = last_poll(world).is_some_and(|poll| world.now.since(poll.at) < challenge::TIMEOUT);
+
+    is_checked && world.serves() && !world.stopping && !(is_recent && is_original(world))
 }
 
 /// Returns whether this named member's whole cluster may be a copy. A driver without branches writes no backups then.

@@ -238,6 +238,39 @@ pub fn with_shutdown(world: &World, revision: Revision, stored: &LivenessRecord)
     (record != *stored).then_some(record)
 }
 
+/// Decides after which polls a writer also reads the branch record.
+///
+/// A copy of the cluster registers at about the time that it begins a branch. So the record is read at each poll for a
+/// while after a change, and otherwise only now and then, because each request is charged.
+#[derive(Debug, Default)]
+pub struct BranchReads {
+    last_seen: LivenessRecord,
+    changed_at: Option<Moment>,
+    read_at: Option<Moment>,
+}
+
+impl BranchReads {
+    const ALERT_TIME: Duration = Duration::from_mins(1);
+    /// The longest time between two reads, in addition to the poll interval.
+    pub const INTERVAL: Duration = Duration::from_secs(28);
+
+    /// Records a poll, and returns whether a read follows it.
+    pub fn is_due(&mut self, duty: &Duty, record: &LivenessRecord, now: Moment) -> bool {
+        if self.last_seen != *record {
+            self.last_seen.clone_from(record);
+            self.changed_at = Some(now);
+        }
+
+        let is_alert = self.changed_at.is_some_and(|at| now.since(at) < Self::ALERT_TIME);
+        let is_outdated = self.read_at.is_none_or(|at| now.since(at) >= Self::INTERVAL);
+        let is_due = duty.reads_branches && (is_alert || is_outdated);
+        if is_due {
+            self.read_at = Some(now);
+        }
+        is_due
+    }
+}
+
 impl World {
     /// Applies a poll of a cluster's liveness record that started at `at`. The record includes this node's own update.
     pub fn observe_liveness(&mut self, cluster: ClusterId, at: Moment, poll: Result<LivenessRecord, StorePollError>) {

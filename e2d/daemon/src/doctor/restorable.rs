@@ -107,6 +107,8 @@ fn report(checks: &mut Checks, name: &str, found: StoreAudit, status: Option<&St
         let unproved = if lacks_checksums { "; unproved, because an older release wrote these backups" } else { "" };
         if let Some(contradiction) = status.filter(|_| reported.is_some()).and_then(contradiction) {
             checks.fail(name, format!("revision {restorable} is not etcd's: {contradiction}"), "see `e2d status`");
+        } else if let Some(pending) = status.filter(|_| reported.is_some()).and_then(copy_check) {
+            checks.warn(name, format!("revision {restorable} may not be etcd's: {pending}"), "see `e2d status`");
         } else if is_behind {
             checks.warn(name, format!("only revision {restorable}{etcd}"), "see why with `e2d status`");
         } else {
@@ -117,11 +119,15 @@ fn report(checks: &mut Checks, name: &str, found: StoreAudit, status: Option<&St
 
 /// Returns the daemon's finding that the live backups are of another history than its etcd.
 fn contradiction(status: &StatusReply) -> Option<&str> {
-    let codes = [
-        Code::BackupsAhead.to_string(),
-        StatusCode::OtherHistoryLive.to_string(),
-        StatusCode::CopyCheckPending.to_string(),
-    ];
+    condition(status, &[Code::BackupsAhead.to_string(), StatusCode::OtherHistoryLive.to_string()])
+}
+
+/// Returns why the daemon does not know yet whether the live backups stay its cluster's.
+fn copy_check(status: &StatusReply) -> Option<&str> {
+    condition(status, &[StatusCode::CopyCheckPending.to_string()])
+}
+
+fn condition<'a>(status: &'a StatusReply, codes: &[String]) -> Option<&'a str> {
     let mut conditions = status.degraded.iter().chain(&status.waiting);
     conditions.find(|condition| codes.contains(&condition.reason)).map(|condition| condition.message.as_str())
 }

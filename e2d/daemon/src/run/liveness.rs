@@ -13,9 +13,9 @@ use e2d_backup::delta::Stream;
 use e2d_backup::store::Store;
 use e2d_core::base::id::Revision;
 use e2d_core::observe::{StorePollError, World};
-use e2d_core::protocol::liveness::{self, Duty, LivenessRecord};
+use e2d_core::protocol::liveness::{self, BranchReads, Duty, LivenessRecord};
 use e2d_support::error::chain;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use tokio::sync::{mpsc, watch};
 
@@ -26,6 +26,8 @@ const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(3);
 /// Polls the record that `wanted` names, until the reconciler exits.
 pub(super) async fn run(context: Arc<Context>, events: mpsc::Sender<Event>, mut wanted: watch::Receiver<Option<Duty>>) {
     let Some(store) = context.store.clone() else { return };
+    let branch_reads = Arc::new(Mutex::new(BranchReads::default()));
+
     loop {
         let Some(duty) = wanted.borrow_and_update().clone() else {
             if wanted.changed().await.is_err() {
@@ -34,14 +36,13 @@ pub(super) async fn run(context: Arc<Context>, events: mpsc::Sender<Event>, mut 
             continue;
         };
         let (at, cluster, every) = (context.now(), duty.cluster, duty.every);
-        let (store, branch_events) = (store.clone(), events.clone());
+        let (store, branch_events, branch_reads) = (store.clone(), events.clone(), branch_reads.clone());
         let task = tokio::spawn(async move {
             let polled = poll(&*store, &duty).await?;
+            let is_due = branch_reads.lock().unwrap_or_else(PoisonError::into_inner).is_due(&duty, &polled, at);
 
             // The polls of the store report an unreadable record.
-            if duty.reads_branches
-                && let Ok(record) = branches::read(&*store).await
-            {
+            if is_due && let Ok(record) = branches::read(&*store).await {
                 let _ = branch_events.send(Event::Branches { record: Box::new(record), at }).await;
             }
             Ok(polled)

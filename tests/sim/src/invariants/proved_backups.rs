@@ -7,10 +7,10 @@ use crate::backups::AUDIT_INTERVAL;
 use crate::host::Host;
 use crate::raft::Keyspace;
 use crate::sim::Sim;
-use crate::store::LATEST;
-use e2d_core::base::id::{ClusterId, Revision};
+use crate::store::{Access, LATEST};
+use e2d_core::base::id::{BootId, ClusterId, Revision};
 use e2d_core::base::time::Moment;
-use e2d_core::protocol::{audit, branches, shutdown};
+use e2d_core::protocol::{audit, branches, copies, shutdown};
 use e2d_core::state::branches::{Branch, BranchId, Origin};
 use e2d_core::state::lineage::LineageState;
 use std::time::Duration;
@@ -25,6 +25,8 @@ pub struct Verdicts {
     was_right: bool,
     /// Since when it has been green although a restore would not match.
     wrong_since: Option<Moment>,
+    /// The process that has been green, and has since had a quorum and the store without interruption.
+    undisturbed: Option<BootId>,
 }
 
 /// Returns whether nothing in a host's status says that its backups are not restorable. A real status has further
@@ -83,13 +85,16 @@ pub fn check(sim: &mut Sim) {
     let now = sim.queue.now();
 
     for h in (0..sim.hosts.len()).filter(|_| sim.setup.has_store).collect::<Vec<_>>() {
+        check_fence(sim, h);
+
         let host = &sim.hosts[h];
         let Some(etcd) = sim.serving(h).map(|applied| &applied.keys).filter(|_| is_green(sim, h)) else {
             sim.hosts[h].verdicts.wrong_since = None;
             continue;
         };
         let Some(what) = discrepancy(sim, host, etcd) else {
-            sim.hosts[h].verdicts = Verdicts { was_right: true, wrong_since: None };
+            let verdicts = &mut sim.hosts[h].verdicts;
+            (verdicts.was_right, verdicts.wrong_since) = (true, None);
             continue;
         };
 
@@ -103,6 +108,22 @@ pub fn check(sim: &mut Sim) {
         if was_never_checked || has_missed_takeover || has_missed_audit {
             sim.breach("S32", &format!("host{h} is green, but a restore {what}"));
         }
+    }
+}
+
+/// A member that has been green is fenced only after it has lost its quorum or the store.
+fn check_fence(sim: &mut Sim, h: usize) {
+    let host = &sim.hosts[h];
+    let Some(process) = &host.process else { return };
+    let was_undisturbed = host.verdicts.undisturbed == Some(process.boot);
+    let is_fenced = copies::fenced_by(&process.world).is_some();
+
+    let can_defend = host.runs() && host.access == Access::Open && process.world.serves();
+    let is_undisturbed = can_defend && (was_undisturbed || is_green(sim, h));
+    sim.hosts[h].verdicts.undisturbed = is_undisturbed.then_some(process.boot);
+
+    if is_fenced && was_undisturbed {
+        sim.breach("S32", &format!("host{h} is fenced after it has been green"));
     }
 }
 
