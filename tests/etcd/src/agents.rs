@@ -25,10 +25,15 @@ pub struct PlainCluster {
 impl Setup {
     /// Starts plain etcd on every machine, and waits until it serves. Starts no agent.
     pub fn plain(self) -> Result<PlainCluster> {
-        let base = self.build()?;
-        let mut cluster = PlainCluster { agents: BTreeMap::new(), members: BTreeMap::new(), root_password: None, base };
+        let mut cluster = PlainCluster::from(self.build()?);
         cluster.start_members(&[])?;
         Ok(cluster)
+    }
+}
+
+impl From<Cluster> for PlainCluster {
+    fn from(base: Cluster) -> Self {
+        Self { agents: BTreeMap::new(), members: BTreeMap::new(), root_password: None, base }
     }
 }
 
@@ -208,7 +213,8 @@ impl PlainCluster {
 
     /// Builds `e2d agent` with a data directory, but without endpoints, credentials or a store.
     pub fn bare_agent_command(&self, n: u8) -> Result<Command> {
-        let mut agent = self.e2d_command(n)?;
+        let installed = self.base.machines.get(usize::from(n) - 1).and_then(|machine| machine.binary.clone());
+        let mut agent = self.command(n, &installed.map_or_else(Parts::e2d, Ok)?)?;
         agent.args(["agent", "--log-format", "json", "--data-dir", self.agent_dir(n).as_str()]);
         agent.env("E2D_NAME", format!("agent{n}"));
         Ok(agent)

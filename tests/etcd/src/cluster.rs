@@ -20,7 +20,7 @@ use std::time::Duration;
 pub(crate) struct Machine {
     pub(crate) e2d: Option<Process>,
     /// The daemon's binary, if it is not the one under test.
-    binary: Option<Utf8PathBuf>,
+    pub(crate) binary: Option<Utf8PathBuf>,
     /// The value of `--etcd-bin-dir`.
     pub(crate) etcd: Utf8PathBuf,
     pub(crate) data_dir: Utf8PathBuf,

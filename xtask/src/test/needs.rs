@@ -174,7 +174,10 @@ const NEEDS: &[(Need, &[Tests])] = &[
         &[AGENT_RELEASES, ("e2d-tests-etcd::netns", "status_page::|previous_release|previous_e2d_release")],
     ),
     (Need::Part(Part::ReleasedPackages), &[("e2d-tests-kube::", "released_packages_upgrade"), AGENT_RELEASES]),
-    (Need::Part(Part::LastRelease), &[("e2d-tests-kube::", "the_last_release|healing::")]),
+    (
+        Need::Part(Part::LastRelease),
+        &[("e2d-tests-kube::", "the_last_release|healing::"), ("e2d-tests-etcd::", "nemesis::slow::")],
+    ),
     (Need::Part(Part::Helm), &[ADDONS, CHART, PODS_CHART, UNINSTALL, ("e2d-tests-kube::", "each_kind_of_undo")]),
     (Need::Part(Part::SealedSecrets), &[UNINSTALL]),
     (Need::Part(Part::Chromium), &[("e2d-tests-etcd::netns", "status_page::")]),

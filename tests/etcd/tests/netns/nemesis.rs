@@ -10,7 +10,7 @@ mod site;
 
 use anyhow::{Context as _, Result};
 use rounds::{Fault, Nemesis};
-use site::Layout;
+use site::{Kind, Layout};
 
 fn from_environment(variable: &str, default: u64) -> Result<u64> {
     match std::env::var(variable) {
@@ -30,7 +30,7 @@ mod smoke {
 
     #[test]
     fn green_means_restorable_after_a_rollback_and_a_site_failover() -> Result<()> {
-        run(Layout { size: 1, has_names: false }, &[Fault::Rollback, Fault::SiteFailover], 4, 2)
+        run(Layout { size: 1, kind: Kind::Addresses }, &[Fault::Rollback, Fault::SiteFailover], 4, 2)
     }
 }
 
@@ -41,21 +41,31 @@ mod slow {
 
     #[test]
     fn green_means_restorable_for_one_member() -> Result<()> {
-        run(Layout { size: 1, has_names: false }, &Fault::ALL, 2, ROUNDS)
+        run(Layout { size: 1, kind: Kind::Addresses }, &Fault::ALL, 2, ROUNDS)
     }
 
     #[test]
     fn green_means_restorable_for_one_member_with_a_name() -> Result<()> {
-        run(Layout { size: 1, has_names: true }, &Fault::ALL, 3, ROUNDS)
+        run(Layout { size: 1, kind: Kind::Names }, &Fault::ALL, 3, ROUNDS)
     }
 
     #[test]
     fn green_means_restorable_for_three_members() -> Result<()> {
-        run(Layout { size: 3, has_names: false }, &Fault::ALL, 4, ROUNDS)
+        run(Layout { size: 3, kind: Kind::Addresses }, &Fault::ALL, 4, ROUNDS)
     }
 
     #[test]
     fn green_means_restorable_for_three_members_with_names() -> Result<()> {
-        run(Layout { size: 3, has_names: true }, &Fault::ALL, 5, ROUNDS)
+        run(Layout { size: 3, kind: Kind::Names }, &Fault::ALL, 5, ROUNDS)
+    }
+
+    #[test]
+    fn green_means_restorable_for_one_agent() -> Result<()> {
+        run(Layout { size: 1, kind: Kind::Agents }, &Fault::ALL, 6, ROUNDS)
+    }
+
+    #[test]
+    fn green_means_restorable_for_three_agents() -> Result<()> {
+        run(Layout { size: 3, kind: Kind::Agents }, &Fault::ALL, 7, ROUNDS)
     }
 }

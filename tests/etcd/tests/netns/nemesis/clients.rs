@@ -52,7 +52,7 @@ impl Job {
 }
 
 fn apply(site: &Site, operation: Operation, key: &str, value: &str) -> Result<()> {
-    let etcdctl = |args: &[&str]| site.cluster.etcdctl(args);
+    let etcdctl = |args: &[&str]| site.cluster().etcdctl(args);
 
     match operation {
         Operation::Put => drop(etcdctl(&["put", key, value])?),

@@ -56,8 +56,8 @@ fn check(site: &Site) -> Result<Verdict> {
         // An epoch has no backups until its first snapshot, and its status says so.
         let Some(reported) = reported else { return Ok(Verdict::Lagging) };
         let is_overdue = started.elapsed() > DETECTION_TIME;
-        match compare(site, reported) {
-            Ok(true) if green.len() == site.cluster.all().count() => return Ok(Verdict::Complete),
+        match compare(site, reported, &Parts::e2d()?) {
+            Ok(true) if green.len() == site.cluster().all().count() => return Ok(Verdict::Complete),
             Ok(_) => return Ok(Verdict::Lagging),
             Err(error) if is_overdue => bail!("the status is green, but {error:#}\n{}", site.describe()),
             Err(_) => std::thread::sleep(POLL_INTERVAL),
@@ -65,19 +65,29 @@ fn check(site: &Site) -> Result<Verdict> {
     }
 }
 
+/// Checks that another release restores etcd's keys from a site's complete backups, or else refuses the store.
+pub(super) fn check_restore_by(site: &Site, e2d: &Utf8Path) -> Result<()> {
+    match compare(site, 0, e2d) {
+        Ok(is_complete) => ensure!(is_complete, "{e2d} restores an earlier revision"),
+        Err(error) if site.has_forked()? => ensure!(format!("{error:#}").contains("upgrade e2d"), "{error:#}"),
+        Err(error) => return Err(error.context(format!("with {e2d}"))),
+    }
+    Ok(())
+}
+
 /// Returns whether the restore has etcd's latest revision.
-fn compare(site: &Site, reported: i64) -> Result<bool> {
-    let dir = site.cluster.dir().join("oracle");
+fn compare(site: &Site, reported: i64, e2d: &Utf8Path) -> Result<bool> {
+    let dir = site.cluster().dir().join("oracle");
     if dir.exists() {
         fs_err::remove_dir_all(&dir)?;
     }
     fs_err::create_dir(&dir)?;
     copy(&site.store, &dir.join("store"))?;
 
-    let revision = restore(&dir).context("the restore fails")?;
+    let revision = restore(&dir, e2d).context("the restore fails")?;
     ensure!(revision >= reported, "a restore ends at revision {revision}, and not at {reported}");
 
-    let live = site.cluster.etcdctl(&["get", PREFIX, "--prefix", "-w", "json", "--rev", &revision.to_string()]);
+    let live = site.cluster().etcdctl(&["get", PREFIX, "--prefix", "-w", "json", "--rev", &revision.to_string()]);
     let live: Value = serde_json::from_str(&live.with_context(|| format!("etcd lacks revision {revision}"))?)?;
     let restored = read_restored(site, &dir)?;
     ensure!(restored["kvs"] == live["kvs"], "a restore of revision {revision} has {restored}\nand etcd has {live}");
@@ -86,8 +96,8 @@ fn compare(site: &Site, reported: i64) -> Result<bool> {
 }
 
 /// Restores `store` into `restored`, and returns the revision of the last backup.
-fn restore(dir: &Utf8Path) -> Result<i64> {
-    let mut e2d = without_e2d_variables(Command::new(Parts::e2d()?));
+fn restore(dir: &Utf8Path, e2d: &Utf8Path) -> Result<i64> {
+    let mut e2d = without_e2d_variables(Command::new(e2d));
     e2d.args(["restore", "--yes", "--output=json", "--snapshot-url", &format!("file://{dir}/store/")]);
     e2d.args(["--into", dir.join("restored").as_str()]);
     e2d.env("E2D_ETCD_BIN_DIR", Parts::locate()?.etcd(EtcdVersion::DEFAULT)?);
@@ -97,7 +107,7 @@ fn restore(dir: &Utf8Path) -> Result<i64> {
 }
 
 fn read_restored(site: &Site, dir: &Utf8Path) -> Result<Value> {
-    let (hub, binaries) = (site.cluster.network().node(Network::HUB), Parts::locate()?.etcd(EtcdVersion::DEFAULT)?);
+    let (hub, binaries) = (site.cluster().network().node(Network::HUB), Parts::locate()?.etcd(EtcdVersion::DEFAULT)?);
 
     let mut etcd = hub.command(binaries.join("etcd"));
     etcd.args(["--data-dir", dir.join("restored").as_str(), "--heartbeat-interval=10", "--election-timeout=100"]);

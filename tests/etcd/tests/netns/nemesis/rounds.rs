@@ -1,15 +1,14 @@
 //! The faults. Each round starts and ends with one green site whose backups are complete.
 
 use super::clients::Job;
-use super::oracle::{wait_until_restorable, watch};
-use super::site::{Layout, Site};
+use super::oracle::{check_restore_by, wait_until_restorable, watch};
+use super::site::{Kind, Layout, Site};
 use anyhow::{Context as _, Result};
 use camino::Utf8PathBuf;
 use e2d_testkit::{LogGate, Parts, Scratch};
 use rand::seq::SliceRandom as _;
 use rand::{RngExt as _, SeedableRng as _};
 use rand_chacha::ChaCha8Rng;
-use serde_json::Value;
 use std::time::{Duration, Instant};
 
 #[derive(Clone, Copy, Debug)]
@@ -18,18 +17,27 @@ pub(super) enum Fault {
     Rollback,
     /// A copy runs beside the cluster for a while. Either may lack a member.
     Copy,
+    /// A copy takes writes while the cluster takes none, and the cluster then restarts.
+    RestartBesideCopy,
     /// The site loses the store, a copy takes over, and the site gets the store back.
     SiteFailover,
     CrashLoop,
     /// The cluster crashes, and the store then fails repeatedly.
     FlakyStore,
-    /// Some members run the first release for a while.
+    /// The last release restores the store, and some members run it for a while.
     OlderRelease,
 }
 
 impl Fault {
-    pub(super) const ALL: [Self; 6] =
-        [Self::Rollback, Self::Copy, Self::SiteFailover, Self::CrashLoop, Self::FlakyStore, Self::OlderRelease];
+    pub(super) const ALL: [Self; 7] = [
+        Self::Rollback,
+        Self::Copy,
+        Self::RestartBesideCopy,
+        Self::SiteFailover,
+        Self::CrashLoop,
+        Self::FlakyStore,
+        Self::OlderRelease,
+    ];
 }
 
 pub(super) struct Nemesis {
@@ -78,6 +86,7 @@ impl Nemesis {
         match fault {
             Fault::Rollback => self.roll_back(),
             Fault::Copy => self.run_copy(),
+            Fault::RestartBesideCopy => self.restart_beside_copy(),
             Fault::SiteFailover => self.fail_over(),
             Fault::CrashLoop => self.crash_repeatedly(),
             Fault::FlakyStore => self.flap_store(),
@@ -150,12 +159,13 @@ impl Nemesis {
         let mut copy = self.copy_site()?;
         let (stopped, absent) = (self.maybe_member(), self.maybe_member());
         if let Some(n) = stopped {
-            self.site.cluster.e2d(n)?.terminate()?;
-            self.site.cluster.wait_for_exit(n)?;
+            self.site.stop_machine(n)?;
+            // A copy's agent takes a lease that is free.
+            self.site.wait_for_machine(n % self.layout.size + 1)?;
         }
         self.maybe_write()?;
 
-        copy.cluster.all().filter(|n| Some(*n) != absent).try_for_each(|n| copy.cluster.start(n))?;
+        copy.cluster().all().filter(|n| Some(*n) != absent).try_for_each(|n| copy.start_machine(n))?;
         for _ in 0..3 {
             let (job, value) = self.draw_job();
             let duration = self.seconds(1, 6);
@@ -166,7 +176,7 @@ impl Nemesis {
         // A restart makes the copy forget that it was fenced.
         if self.rng.random() {
             copy.crash()?;
-            copy.cluster.start_all()?;
+            copy.power_on()?;
             let duration = self.seconds(2, 6);
             watch(&[&self.site, &copy], duration)?;
         }
@@ -175,7 +185,26 @@ impl Nemesis {
         }
 
         retire(copy)?;
-        stopped.map_or(Ok(()), |n| self.site.cluster.start(n))
+        stopped.map_or(Ok(()), |n| self.site.start_machine(n))
+    }
+
+    fn restart_beside_copy(&mut self) -> Result<()> {
+        let mut copy = self.copy_site()?;
+        copy.start()?;
+        let (job, value) = self.draw_job();
+        job.run_while_served(&copy, &value);
+
+        // The copy's agents need a report that the writer has made a lease's duration after their writes.
+        let has_agents = self.layout.kind == Kind::Agents;
+        watch(&[&self.site, &copy], Duration::from_secs(if has_agents { 55 } else { 15 }))?;
+
+        self.site.stop()?;
+        let downtime = self.seconds(6, 10);
+        watch(&[&copy], downtime)?;
+        self.site.start()?;
+
+        wait_until_restorable(&self.site)?;
+        retire(copy)
     }
 
     fn fail_over(&mut self) -> Result<()> {
@@ -223,7 +252,7 @@ impl Nemesis {
         for _ in 0..3 {
             self.site.connect_store(false)?;
             self.write()?;
-            self.site.cluster.sleep(Duration::from_millis(1500));
+            self.site.cluster().sleep(Duration::from_millis(1500));
 
             self.site.connect_store(true)?;
             let duration = self.seconds(1, 4);
@@ -232,20 +261,18 @@ impl Nemesis {
         Ok(())
     }
 
-    /// That release has no names, and refuses a store with two histories.
     fn mix_releases(&mut self) -> Result<()> {
-        let lineage: Value = serde_json::from_slice(&fs_err::read(self.site.store.join("lineage"))?)?;
-        let can_downgrade = !self.layout.has_names && lineage["format"] == 1;
-        let older = can_downgrade.then(|| Parts::locate()?.released_e2d()).transpose()?;
+        let older = Parts::locate()?.last_release()?.join("e2d");
+        check_restore_by(&self.site, &older)?;
 
+        let older = Some(older).filter(|_| self.site.has_forked().is_ok_and(|has_forked| !has_forked));
         let count = self.rng.random_range(1..=self.layout.size);
         for binary in [older, None] {
             for n in 1..=count {
-                self.site.cluster.e2d(n)?.terminate()?;
-                self.site.cluster.wait_for_exit(n)?;
-                self.site.cluster.set_e2d_binary(n, binary.clone());
-                self.site.cluster.start(n)?;
-                self.site.cluster.wait_healthy("after a restart")?;
+                self.site.stop_machine(n)?;
+                self.site.install(n, binary.clone());
+                self.site.start_machine(n)?;
+                self.site.wait_for_machine(n)?;
                 self.write()?;
             }
             watch(&[&self.site], Duration::from_secs(4))?;
@@ -254,10 +281,7 @@ impl Nemesis {
     }
 }
 
-/// Powers a site off, and checks its logs.
-fn retire(mut site: Site) -> Result<()> {
-    site.crash()?;
-
+fn retire(site: Site) -> Result<()> {
     let cause = "disks are rolled back and copied, and the store fails";
     let codes = [
         "BackupsAhead",
@@ -266,6 +290,11 @@ fn retire(mut site: Site) -> Result<()> {
         "DeltaChainBroken",
         "DeltaUploadFailed",
         "StoreUnavailable",
+        "StoreOfOtherHistory",
+        "StoreUnreachable",
+        "WriterLeaseFailed",
+        "SourceUnreachable",
+        "SourceNoLeader",
     ];
-    site.cluster.finish(&codes.into_iter().fold(crate::log_gate(), |gate, code| gate.allow(code, cause)))
+    site.finish(&codes.into_iter().fold(crate::log_gate(), |gate, code| gate.allow(code, cause)))
 }
