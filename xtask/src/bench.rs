@@ -12,7 +12,7 @@ use anyhow::{Context, Result, ensure};
 use camino::{Utf8Path, Utf8PathBuf};
 use clap::builder::{PossibleValue, PossibleValuesParser};
 use std::process::{Command, ExitCode};
-use table::{BENCHMARKS, Benchmark, FAILURE_DETECTION, Kind, PACKAGES, REGRESSION};
+use table::{BENCHMARKS, Benchmark, COMPARISONS, FAILURE_DETECTION, Kind, PACKAGES};
 use tokio::signal::unix::{Signal, SignalKind, signal};
 
 const ALL: &str = "all";
@@ -25,7 +25,7 @@ pub(crate) struct Options {
     /// Repetitions, for benchmarks that repeat [default: depends on the benchmark].
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..))]
     runs: Option<u16>,
-    /// The e2d binary of the previous release, which T13 compares this build with.
+    /// The e2d binary of the previous release, which T13 and T21 compare this build with.
     #[arg(long, value_name = "PATH")]
     previous: Option<Utf8PathBuf>,
     /// Writes the results of the performance goals to docs/reference/benchmarks.md, and the raw samples beside it.
@@ -43,7 +43,9 @@ fn names() -> PossibleValuesParser {
         }
         _ => PossibleValue::new(benchmark.name).help(benchmark.about),
     });
-    PossibleValuesParser::new(names.chain([PossibleValue::new(ALL).help("all of these; T13 only with --previous")]))
+    PossibleValuesParser::new(
+        names.chain([PossibleValue::new(ALL).help("all of these; T13 and T21 only with --previous")]),
+    )
 }
 
 impl Options {
@@ -56,9 +58,12 @@ impl Options {
             if !named && !is_named(ALL) {
                 continue;
             }
-            if benchmark.kind == REGRESSION && self.previous.is_none() {
-                ensure!(!named, "T13 needs --previous, the e2d binary of the previous release");
-                out::note("not run: T13, which needs --previous");
+            if let Kind::Goal(number) = benchmark.kind
+                && COMPARISONS.contains(&benchmark.kind)
+                && self.previous.is_none()
+            {
+                ensure!(!named, "{number} needs --previous, the e2d binary of the previous release");
+                out::note(&format!("not run: {number}, which needs --previous"));
             } else {
                 chosen.push(benchmark);
             }

@@ -1,8 +1,8 @@
 //! T18: what `e2d agent` loses, how fast it fails over, and what it costs etcd, its machine and the S3 bill.
 
-mod cost;
+pub(crate) mod cost;
 mod failures;
-mod load;
+pub(crate) mod load;
 
 use crate::member;
 use crate::record::{Record, Series};

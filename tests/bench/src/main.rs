@@ -20,6 +20,7 @@ mod packages;
 mod page;
 mod pause;
 mod plain;
+mod proofs;
 #[cfg(test)]
 mod readme;
 mod record;
@@ -58,7 +59,7 @@ struct Arguments {
     /// The e2d binary to measure. T17 reads the directory `packages` beside it.
     #[arg(long)]
     e2d: Utf8PathBuf,
-    /// The e2d of the previous release, for T13 and T16.
+    /// The e2d of the previous release, for T13, T16 and T21.
     #[arg(long)]
     previous: Option<Utf8PathBuf>,
     /// The simulator, for the part of T3 that is simulated.
@@ -94,6 +95,7 @@ enum Name {
     T18,
     T19,
     T20,
+    T21,
 }
 
 #[expect(clippy::print_stderr, reason = "errors go to stderr")]
@@ -134,6 +136,7 @@ fn run(arguments: Arguments) -> Result<ExitCode> {
             Name::T18 => Box::pin(agent::measure(&run, record, arguments.trial)).await,
             Name::T19 => Box::pin(remote::measure(&run, record)).await,
             Name::T20 => Box::pin(names::measure(&run, record)).await,
+            Name::T21 => Box::pin(proofs::measure(&run, record)).await,
         })?;
         print_results(&record);
         all_passed &= record.passed();

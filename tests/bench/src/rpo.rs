@@ -1,6 +1,7 @@
 //! T4: RPO when all machines and disks fail at a random time.
 
 use crate::data::{self, next_random};
+use crate::machines::Binaries;
 use crate::member;
 use crate::record::{Record, Series, Verdict};
 use crate::run::{Run, seconds_between};
@@ -44,12 +45,20 @@ pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
         [(Store::Directory, crashes.0, "directory store"), (Store::Bucket, crashes.1, "S3 store")]
     {
         let mut series = Series::new(&format!("lost, {name}"), "s");
-        run_cycles(run, store, count, Shutdown::Crash, &mut series).await?;
+        run_cycles(run, &run.binaries, store, count, Shutdown::Crash, &mut series).await?;
         all.samples.extend(series.samples.iter().cloned());
         record.series.push(series);
     }
     let mut paused = Series::new("lost after a pause", "s");
-    run_cycles(run, Store::Directory, run.runs.unwrap_or(PAUSES).min(PAUSES), Shutdown::Pause, &mut paused).await?;
+    run_cycles(
+        run,
+        &run.binaries,
+        Store::Directory,
+        run.runs.unwrap_or(PAUSES).min(PAUSES),
+        Shutdown::Pause,
+        &mut paused,
+    )
+    .await?;
     record.verdicts = vec![
         Verdict::at_most(&format!("{} crashes: p99 ≤ 2 s", all.samples.len()), all.p99(), GOAL, "s"),
         Verdict::at_most("after a pause: nothing", paused.worst(), 0.0, "s"),
@@ -60,16 +69,23 @@ pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
 
 /// Whether the cluster is paused before its machines are powered off.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Shutdown {
+pub(crate) enum Shutdown {
     Crash,
     Pause,
 }
 
 /// Destroys and restores clusters `count` times, and adds the seconds of writes lost each time to `series`.
-async fn run_cycles(run: &Run, store: Store, count: usize, shutdown: Shutdown, series: &mut Series) -> Result<()> {
+pub(crate) async fn run_cycles(
+    run: &Run,
+    binaries: &Binaries,
+    store: Store,
+    count: usize,
+    shutdown: Shutdown,
+    series: &mut Series,
+) -> Result<()> {
     let mut state = count as u64;
     while series.samples.len() < count {
-        let mut cluster = Supervised::new(&run.network, &run.binaries, store, &[])?;
+        let mut cluster = Supervised::new(&run.network, binaries, store, &[])?;
         cluster.start_all()?;
         cluster.wait_healthy(&cluster.members()).await?;
         let mut kept = 0;

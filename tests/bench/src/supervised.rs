@@ -127,6 +127,15 @@ impl<'a> Supervised<'a> {
         Ok(())
     }
 
+    /// Makes a name resolve to a machine, for every node from its next start.
+    pub(crate) fn add_host_name(&self, n: u8, name: &str) -> Result<()> {
+        Ok(fs_err::write(self.hosts_file(), format!("{} {name}\n", self.machines.address(n)))?)
+    }
+
+    fn hosts_file(&self) -> Utf8PathBuf {
+        self.machines.dir().join("hosts")
+    }
+
     fn machine_id(&self, n: u8) -> Utf8PathBuf {
         self.machines.dir().join(format!("machine-id{n}"))
     }
@@ -153,8 +162,9 @@ impl<'a> Supervised<'a> {
         self.machines.run(n, &mut e2d)
     }
 
+    /// An agent on a machine without a member uses the last member.
     fn agent_command(&self, n: u8) -> Command {
-        let endpoint = format!("http://{}:2379", self.machines.address(n));
+        let endpoint = format!("http://{}:2379", self.machines.address(n.min(self.size)));
         let mut agent = self.machines.command(n, &self.binaries.e2d);
         agent.args(["agent", "--log-format", "json", "--endpoints", &endpoint]);
         agent
@@ -164,10 +174,11 @@ impl<'a> Supervised<'a> {
         let last = if self.size == 1 { 1 } else { MACHINES };
         let peers: Vec<String> = (1..=last).map(|n| self.machines.address(n)).collect();
         let mut run = self.machines.command(n, &self.binaries.e2d);
-        if self.machine_id(n).exists() {
-            let script = r#"{ [ ! -e /etc/machine-id ] || mount --bind "$0" /etc/machine-id; } && exec "$@""#;
+        let files = [(self.machine_id(n), "/etc/machine-id"), (self.hosts_file(), "/etc/hosts")];
+        if let Some((file, target)) = files.into_iter().find(|(file, _)| file.exists()) {
+            let script = format!(r#"{{ [ ! -e {target} ] || mount --bind "$0" {target}; }} && exec "$@""#);
             run = self.machines.command(n, "unshare".into());
-            run.args(["--mount", "sh", "-c", script]).arg(self.machine_id(n)).arg(&self.binaries.e2d);
+            run.args(["--mount", "sh", "-c", &script]).arg(file).arg(&self.binaries.e2d);
         }
         run.args(["run", "--insecure", "--log-format", "json", "--host", &self.machines.address(n)]).args([
             "--required-cluster-size",

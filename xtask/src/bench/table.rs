@@ -30,8 +30,8 @@ pub(super) enum Kind {
     Tests,
 }
 
-/// The goal that needs `--previous`.
-pub(super) const REGRESSION: Kind = Kind::Goal("T13");
+/// The goals that need `--previous`.
+pub(super) const COMPARISONS: [Kind; 2] = [Kind::Goal("T13"), Kind::Goal("T21")];
 /// The goal that also runs the simulator.
 pub(super) const FAILURE_DETECTION: Kind = Kind::Goal("T3");
 /// The goal that measures the output of `cargo xtask package`.
@@ -91,6 +91,10 @@ pub(super) const BENCHMARKS: &[Benchmark] = &[
         ..goal("remote", "T19", "snapshot, restore and one key with a store that is as far away as S3")
     },
     goal("names", "T20", "members by name: a restart at new addresses, one lost disk, and all disks lost"),
+    Benchmark {
+        parts: &[Iproute2, Nftables, Etcd36, Versitygw],
+        ..goal("proofs", "T21", "the cost of checksums and branches, and how soon backups resume; needs --previous")
+    },
     example("backup-throughput", "e2d-backup", "throughput", "writing and reading a snapshot, without etcd"),
     example("backup-polling", "e2d-backup", "polling", "polling a backup store, with and without the cache"),
     example("gossip-detection", "e2d-gossip", "detection", "failure detection in virtual time"),

@@ -48,7 +48,7 @@ pub(super) async fn measure(run: &Run, record: &mut Record, scale: &Scale) -> Re
 }
 
 /// Returns a function that gives the price of the requests since its last call, in dollars.
-fn meter(proxy: &Proxy) -> impl Fn() -> f64 {
+pub(crate) fn meter(proxy: &Proxy) -> impl Fn() -> f64 + use<> {
     let spent = Arc::new(AtomicU64::new(0));
     let counter = spent.clone();
     proxy.set_handler(move |request| {

@@ -58,7 +58,7 @@ async fn throughput_with_watch(run: &Run, window: Duration) -> Result<f64> {
 }
 
 /// Writes to the leader as fast as it answers, and returns the puts per second.
-async fn saturate(cluster: &Supervised<'_>, window: Duration) -> Result<f64> {
+pub(crate) async fn saturate(cluster: &Supervised<'_>, window: Duration) -> Result<f64> {
     settle().await?;
     let leader = cluster.wait_healthy(&MEMBERS).await?.leader;
     let client = member::client(&cluster.machines.address(leader)).await?;
