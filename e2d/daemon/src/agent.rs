@@ -4,6 +4,7 @@
 //! compares etcd with the backups, and begins epochs. A `session` runs the engine's tasks while this agent writes.
 
 mod allocator;
+mod continuity;
 mod driver;
 mod event;
 mod master_keys;

@@ -11,7 +11,7 @@
 //! | `restore`, `drill` | restores a backup into a directory; tests that a backup restores |
 //! | `degraded`, [`metrics`], `status`, `key_files` | what a node reports about itself; its certificates and gossip keys |
 //! | `restore_from` | importing another cluster's backups |
-//! | `source` | the agent's connection to etcd, and the proof that etcd continues the backups |
+//! | `source` | the agent's connection to etcd |
 //! | [`http`], [`admin`] | the health and metrics endpoints; the gRPC API |
 //! | `timeline`, `page`, `doctor` | all nodes' decisions; the status page; diagnostics |
 //! | `engine` | writes, checks and prunes the backups |

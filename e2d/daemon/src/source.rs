@@ -1,13 +1,12 @@
 //! The agent's connection to the etcd that it backs up. Nothing here writes to etcd.
 //!
 //! A restore restarts etcd, and can leave its IDs and term unchanged. A [`Connection`] therefore never reconnects: all
-//! that is read through it is one history, and [`continuity`] checks once whether that history continues the backups.
+//! that is read through it is one history, and the agent checks once whether that history continues the backups.
 //!
 //! Limitation: a gRPC proxy hides restarts. A TCP load balancer does not.
 
 mod agreement;
 mod auth;
-pub(crate) mod continuity;
 mod error;
 mod member;
 mod metrics;
@@ -27,7 +26,7 @@ use e2d_etcd::client::{Client, Consistency, Status};
 use futures_util::future::join_all;
 use member::Member;
 use std::sync::Arc;
-use std::sync::atomic::AtomicBool;
+use std::sync::atomic::{AtomicBool, Ordering};
 use tokio::sync::watch;
 use tokio_util::task::AbortOnDropHandle;
 
@@ -116,6 +115,16 @@ impl Connection {
         self.0.member.status.member
     }
 
+    /// Reads the revision linearizably.
+    pub(crate) async fn revision(&self) -> Result<Revision, SourceError> {
+        self.0.member.confirm().await
+    }
+
+    /// Notes that the running checksum is that of this connection's etcd from now on. Returns `false` if it already was.
+    pub(crate) fn begin_tracking(&self) -> bool {
+        !self.0.is_tracked.swap(true, Ordering::Relaxed)
+    }
+
     /// Starts a new comparison of the members' keyspace hashes, which later observations report.
     pub(crate) fn compare_hashes(&self) {
         if self.0.config.endpoints.len() > 1 {
@@ -132,6 +141,15 @@ impl Connection {
         let members =
             opened.into_iter().map(|opened| opened.ok().filter(|other| other.status.cluster == self.cluster()));
         members.filter(|other| other.as_ref().is_none_or(|other| other.status.member != self.member())).collect()
+    }
+
+    /// Returns a client for each other endpoint, or `None` unless its member has applied all that the cluster has.
+    pub(crate) async fn current_others(&self) -> Vec<Option<Client>> {
+        let confirm = async |other: Option<Member>| {
+            let other = other?;
+            other.confirm().await.is_ok().then_some(other.client)
+        };
+        join_all(self.others().await.into_iter().map(confirm)).await
     }
 
     /// Returns clients of the other members that answer.

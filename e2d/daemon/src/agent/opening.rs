@@ -1,10 +1,9 @@
 //! The work before a session: comparing etcd with the backups.
 
-use super::{Context, allocator, observe, problem};
+use super::{Context, allocator, continuity, observe, problem};
 use crate::agent_store::{AgentStoreError, Opened};
 use crate::engine::Engine;
 use crate::source::Connection;
-use crate::source::continuity;
 use e2d_agent::continuity::{Compared, Comparison, Discontinuity, Finding, StoredEpoch};
 use e2d_agent::lineage::{Recorded, ReplicaLineage};
 use e2d_agent::{Code, Problem};

@@ -3,9 +3,8 @@
 use super::{Driver, requests, spawn};
 use crate::agent::event::TaskResult;
 use crate::agent::session::Session;
-use crate::agent::{opening, saved};
+use crate::agent::{continuity, opening, saved};
 use crate::code::Code;
-use crate::source::continuity;
 use e2d_agent::continuity::{Comparison, Discontinuity, Finding};
 use e2d_agent::lineage::NewEpoch;
 use e2d_agent::{EndCause, Problem, Rival, Step};

@@ -2,9 +2,9 @@
 
 use super::{NO_DRILLS, back_up};
 use crate::oracle::request;
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result, ensure};
 use e2d_testkit::{LogGate, ProxyAction, wait_for_text};
-use e2d_tests_etcd::{PlainCluster, Setup, Store, WAIT_TIMEOUT};
+use e2d_tests_etcd::{PlainCluster, Setup, Store, WAIT_TIMEOUT, files};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 /// S29
@@ -68,7 +68,16 @@ fn a_comparison_leaves_the_disk_reserve_free() -> Result<()> {
     cluster.start_agent(1, &[NO_DRILLS])?;
     cluster.wait_healthy(1)?;
     put_megabytes(&cluster, 25)?;
+    cluster.wait_for_status(1, "the deltas", |status| status["store"]["lag_revisions"] == 0)?;
+    cluster.put("key", "last")?;
     cluster.stop_agent(1)?;
+
+    // Only backups that state no checksum are downloaded for a comparison.
+    let last_delta = files(&cluster.base.dir().join("store/segments"))?
+        .into_iter()
+        .filter(|path| !path.as_str().contains("packs"))
+        .max();
+    fs_err::write(last_delta.context("no delta")?, "damaged")?;
 
     // The snapshot and the reserve fit on this disk, but the deltas do not.
     let mut agent = cluster.e2d_command_with_mounts(1, "mkdir small && mount -t tmpfs -o size=48m none small")?;
@@ -83,7 +92,9 @@ fn a_comparison_leaves_the_disk_reserve_free() -> Result<()> {
 
     back_up(&mut cluster, &[], "with space")?;
     cluster.check_backup_of("key", "with space")?;
-    cluster.finish(&LogGate::new().allow("ContinuityUnknown", "the scratch disk is too small"))
+
+    let gate = LogGate::new().allow("ContinuityUnknown", "the scratch disk is too small");
+    cluster.finish(&gate.allow("ContinuityLost", "a delta is damaged").allow("DeltaSkipped", "it is damaged"))
 }
 
 fn put_megabytes(cluster: &PlainCluster, megabytes: u32) -> Result<()> {

@@ -3,10 +3,9 @@
 //! IDs, the term, the revision and any number of recent events can all match after a restore, but not the checksum of
 //! all keys. If that is equal, the backups and a watch on the same connection reproduce each later state of etcd.
 
-use super::member::Member;
-use super::{Connection, SourceError};
 use crate::engine::Engine;
 use crate::engine::live_checksums::scan_checksum;
+use crate::source::{Connection, SourceError};
 use e2d_agent::Checkpoint;
 use e2d_agent::continuity::{Discontinuity, Finding, Opinion, judge_difference};
 use e2d_backup::bolt::BoltError;
@@ -19,14 +18,13 @@ use e2d_backup::restorable::LastBackup;
 use e2d_backup::snapshot::{self, FetchError};
 use e2d_backup::store::Disposition;
 use e2d_core::base::id::Revision;
-use e2d_etcd::client::Kind;
+use e2d_etcd::client::{Client, Kind};
 use e2d_history::HistoryError;
 use e2d_support::error::chain;
-use std::sync::atomic::Ordering;
 
 /// The proof is undecided. Write nothing, and try again.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum ProofError {
+pub(super) enum ProofError {
     #[error(transparent)]
     Etcd(#[from] SourceError),
     #[error(transparent)]
@@ -49,7 +47,7 @@ impl Stop {
 }
 
 /// Compares etcd with the last backup of an epoch, whose newest snapshot is `base`.
-pub(crate) async fn compare_last_backup(
+pub(super) async fn compare_last_backup(
     engine: &Engine,
     connection: &Connection,
     base: &ListedSnapshot,
@@ -71,7 +69,7 @@ pub(crate) async fn compare_last_backup(
 }
 
 /// Compares etcd with the state that the writer has reported.
-pub(crate) async fn compare_reported(
+pub(super) async fn compare_reported(
     engine: &Engine,
     connection: &Connection,
     reported: Checkpoint,
@@ -80,8 +78,8 @@ pub(crate) async fn compare_reported(
 }
 
 /// Starts the running checksum at etcd's current revision, so that a standby can compare the writer's later backups.
-pub(crate) async fn track_from_now(engine: &Engine, connection: &Connection) {
-    if let Ok(revision) = connection.0.member.confirm().await {
+pub(super) async fn track_from_now(engine: &Engine, connection: &Connection) {
+    if let Ok(revision) = connection.revision().await {
         // The next comparison meets the same error, and reports it.
         let _ = Box::pin(checksum_at(engine, connection, revision)).await;
     }
@@ -94,7 +92,7 @@ async fn judge(engine: &Engine, connection: &Connection, backups: Checkpoint) ->
     }
 
     let mut opinions = Vec::new();
-    for other in connection.others().await {
+    for other in connection.current_others().await {
         opinions.push(match checksum_of_other(other, backups.revision).await {
             Some(checksum) if checksum == backups.checksum => Opinion::AsBackups,
             Some(checksum) if checksum == own => Opinion::AsConnectedMember,
@@ -107,21 +105,19 @@ async fn judge(engine: &Engine, connection: &Connection, backups: Checkpoint) ->
 
 /// Returns the connected member's checksum at a revision, and keeps it current from there on.
 async fn checksum_at(engine: &Engine, connection: &Connection, revision: Revision) -> Result<Checksum, Stop> {
-    let member = &connection.0.member;
     let undecided = |error: SourceError| Stop::Undecided(error.into());
 
     // The read is linearizable, so that a lagging member is not taken for a restored one.
-    if member.confirm().await.map_err(undecided)? < revision {
+    if connection.revision().await.map_err(undecided)? < revision {
         return Err(Stop::Broken(Discontinuity::Behind(revision)));
     }
 
     let mut follower = engine.checksums.follow().await;
-    let is_new_connection = !connection.0.is_tracked.swap(true, Ordering::Relaxed);
-    if is_new_connection {
+    if connection.begin_tracking() {
         follower.clear();
     }
-    let checksum = follower.start_at(&member.client, revision).await;
-    engine.checksums.keep_current(follower, member.client.clone());
+    let checksum = follower.start_at(connection.client(), revision).await;
+    engine.checksums.keep_current(follower, connection.client().clone());
 
     checksum.map_err(|error| match error.kind {
         Kind::Compacted => Stop::Broken(Discontinuity::Compacted(revision)),
@@ -129,11 +125,8 @@ async fn checksum_at(engine: &Engine, connection: &Connection, revision: Revisio
     })
 }
 
-async fn checksum_of_other(other: Option<Member>, revision: Revision) -> Option<Checksum> {
-    let other = other?;
-    // A linearizable read waits until the member has applied what the cluster has.
-    other.confirm().await.ok()?;
-    scan_checksum(&other.client, revision).await.ok()
+async fn checksum_of_other(other: Option<Client>, revision: Revision) -> Option<Checksum> {
+    scan_checksum(&other?, revision).await.ok()
 }
 
 /// Computes the checksum of backups that state none, because an older release wrote them or the last one is damaged.
