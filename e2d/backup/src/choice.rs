@@ -9,6 +9,7 @@
 use crate::catalogue::{Contents, ListedSnapshot};
 use crate::snapshot::SnapshotName;
 use e2d_core::base::id::{Epoch, LineageId, Revision, SnapshotId};
+use e2d_core::state::branches::BranchId;
 use e2d_core::state::lineage::{Lineage, is_fenced};
 use std::fmt;
 
@@ -148,8 +149,9 @@ pub fn choose<'a>(contents: &'a Contents, criteria: &SelectionCriteria) -> Choic
     let mut ranked: Vec<(Rank, &ListedSnapshot)> =
         contents.archives.iter().map(|listed| (listed.rank(), listed)).collect();
     // Snapshots of the same etcd revision can differ in their users and roles, so the Raft index breaks ties.
+    // After that, the later branch wins, because an older release's snapshot has no checksum.
     ranked.sort_unstable_by_key(|&((epoch, revision, name), listed)| {
-        std::cmp::Reverse((epoch, revision, listed.archive.manifest.raft_index, name))
+        std::cmp::Reverse((epoch, revision, listed.archive.manifest.raft_index, BranchId::of(name.nonce), name))
     });
 
     let eligible = || ranked.iter().filter(|(_, listed)| criteria.exclusion_reason(listed).is_none());

@@ -176,7 +176,7 @@ const NEEDS: &[(Need, &[Tests])] = &[
     (Need::Part(Part::ReleasedPackages), &[("e2d-tests-kube::", "released_packages_upgrade"), AGENT_RELEASES]),
     (
         Need::Part(Part::LastRelease),
-        &[("e2d-tests-kube::", "the_last_release|healing::"), ("e2d-tests-etcd::", "nemesis::slow::")],
+        &[("e2d-tests-kube::", "the_last_release|healing::"), ("e2d-tests-etcd::", "nemesis::slow::|the_last_release")],
     ),
     (Need::Part(Part::Helm), &[ADDONS, CHART, PODS_CHART, UNINSTALL, ("e2d-tests-kube::", "each_kind_of_undo")]),
     (Need::Part(Part::SealedSecrets), &[UNINSTALL]),

@@ -35,7 +35,10 @@ impl LastBackup {
         // The snapshot of a sealed disk may hold writes that were never committed.
         let is_committed = |listed: &&ListedSnapshot| listed.stream() == stream && !listed.archive.manifest.sealed;
         let snapshots = || contents.archives.iter().filter(is_committed);
-        let newest = snapshots().max_by_key(|listed| (listed.revision(), listed.archive.manifest.raft_index));
+        let newest = snapshots().max_by_key(|listed| {
+            let manifest = &listed.archive.manifest;
+            (listed.revision(), manifest.raft_index, BranchId::of(manifest.nonce))
+        });
 
         let after = newest.map_or(Revision(0), |listed| Revision(listed.revision().0 - 1));
         let deltas = delta::list_usable(&**store, keys, stream, after).await.map_err(DeltaError::List)?;

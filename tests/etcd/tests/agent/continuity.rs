@@ -10,7 +10,7 @@ mod slow {
     use super::outages;
     use crate::oracle::{State, request};
     use anyhow::{Result, ensure};
-    use e2d_testkit::{EtcdVersion, wait_for_text};
+    use e2d_testkit::{EtcdVersion, Parts, wait_for_text};
     use e2d_tests_etcd::{PlainCluster, Setup, WAIT_TIMEOUT};
 
     /// Writes a key, and checks that the backups then equal etcd and are in this epoch.
@@ -66,6 +66,25 @@ mod slow {
             cluster.finish(&outages())?;
         }
         Ok(())
+    }
+
+    /// Both snapshots have one revision and one Raft index, and only the later one has a checksum.
+    #[test]
+    fn an_idle_etcd_is_proved_after_an_upgrade_from_the_last_release() -> Result<()> {
+        let mut cluster = Setup::new("agent_upgrade", 1).plain()?;
+        cluster.put("key", "value")?;
+        cluster.base.set_e2d_binary(1, Some(Parts::locate()?.last_release()?.join("e2d")));
+        cluster.start_agent(1, &["--drill-interval=0"])?;
+        cluster.wait_healthy(1)?;
+        cluster.stop_agent(1)?;
+
+        cluster.base.set_e2d_binary(1, None);
+        cluster.start_agent(1, &["--drill-interval=0"])?;
+
+        let status = cluster.wait_healthy(1)?;
+        assert_eq!(status["lineage"]["epoch"], 1);
+        assert_eq!(status["proof"]["revision"], cluster.revision()?);
+        cluster.finish(&outages())
     }
 
     #[test]
