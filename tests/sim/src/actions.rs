@@ -179,7 +179,9 @@ pub fn advance(sim: &mut Sim, step: Step) {
             schedule_stage(sim, delay, running, Stage::Done(outcome));
         }
         Stage::LastBackup => {
-            crate::backups::end_last_backup(sim, running.host);
+            if let Some(rest) = crate::backups::end_last_backup(sim, running.host) {
+                return schedule_stage(sim, rest, running, Stage::LastBackup);
+            }
             let delay = sim.millis(0, 12);
             schedule_stage(sim, delay, running, Stage::Done(Outcome::Ok));
         }

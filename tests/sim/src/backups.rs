@@ -13,6 +13,7 @@ use e2d_core::base::id::Revision;
 use e2d_core::base::time::Moment;
 use e2d_core::observe::Proof;
 use e2d_core::protocol::{audit, branches, shutdown};
+use e2d_core::state::branches::BranchId;
 use e2d_core::state::local_state::Membership;
 use rand::RngExt;
 use std::time::Duration;
@@ -123,30 +124,59 @@ pub(crate) fn slow_shutdown(sim: &mut Sim) -> Drawn {
 /// Stores the final delta of a member that has stopped etcd. Returns how long the rest of a shutdown takes, or `None` if
 /// the process is not shutting down.
 pub(crate) fn begin_last_backup(sim: &mut Sim, h: usize) -> Option<Duration> {
-    sim.hosts[h].process.as_ref().filter(|process| process.world.stopping)?;
+    let now = sim.queue.now();
+    let branching = &mut sim.hosts[h].process.as_mut().filter(|process| process.world.stopping)?.branching;
+    branching.waits_for_peer_until.get_or_insert(now + branches::PEER_UPLOAD_TIMEOUT);
+    (branching.awaits_peer, branching.final_attempt.0) = (false, now);
 
     let destination = crate::branches::final_destination(sim, h);
     let contradicts_deltas = destination.is_some_and(|destination| !sim.flush_final_delta(h, destination));
     let branching = &mut sim.hosts[h].process.as_mut()?.branching;
     (branching.final_destination, branching.contradicts_deltas) = (destination, contradicts_deltas);
+    if branching.awaits_peer {
+        return Some(Duration::from_millis(250));
+    }
 
     let longest_upload = if sim.setup.scenario == Scenario::SlowShutdown { 80_000 } else { 2_500 };
     Some(if needs_snapshot(sim, h) { sim.millis(200, longest_upload) } else { Duration::ZERO })
 }
 
-/// Stores the snapshot that a shutdown may need, and records the shutdown.
-pub(crate) fn end_last_backup(sim: &mut Sim, h: usize) {
-    let Some(process) = &sim.hosts[h].process else { return };
-
+/// Stores the snapshot that a shutdown may need, and records the shutdown. Returns when to continue, if it has to.
+pub(crate) fn end_last_backup(sim: &mut Sim, h: usize) -> Option<Duration> {
     // The daemon retries while the store is unavailable.
-    if process.branching.final_destination.is_none() {
-        begin_last_backup(sim, h);
+    if sim.hosts[h].process.as_ref()?.branching.final_destination.is_none() {
+        let rest = begin_last_backup(sim, h);
+        if sim.hosts[h].process.as_ref()?.branching.awaits_peer {
+            return rest;
+        }
     }
+
     if needs_snapshot(sim, h) && sim.setup.mutant != Some(Mutant::StopWithoutSnapshot) {
         snapshot_stopped(sim, h);
+        if prepare_retry(sim, h) == Some(true) {
+            return begin_last_backup(sim, h);
+        }
     }
-    invariants::restorable::on_graceful_stop(sim, h);
 
+    invariants::restorable::on_graceful_stop(sim, h);
+    record_stop(sim, h);
+    None
+}
+
+/// Returns whether another member's branch has cut off this member's snapshot, so that it starts again.
+fn prepare_retry(sim: &mut Sim, h: usize) -> Option<bool> {
+    let (now, local) = (sim.queue.now(), sim.hosts[h].volume.data.as_ref()?.applied.keys.revision);
+    let (cluster, branch) = sim.hosts[h].process.as_ref()?.branching.final_destination?;
+    let is_cut_off = !sim.store(h).history(cluster, now).contains(BranchId::nonce(branch, 0), local);
+
+    let branching = &mut sim.hosts[h].process.as_mut()?.branching;
+    let (began_at, retries) = branching.final_attempt;
+    branching.waits_for_peer_until = Some(now + branches::PEER_UPLOAD_TIMEOUT + 2 * now.since(began_at));
+    branching.final_attempt.1 += 1;
+    Some(is_cut_off && retries < branches::FINAL_BACKUP_RETRIES)
+}
+
+fn record_stop(sim: &mut Sim, h: usize) {
     let Some(process) = &sim.hosts[h].process else { return };
     let Some((cluster, branch)) = process.branching.final_destination else { return };
     let (store, now) = (sim.hosts[h].store, sim.queue.now());

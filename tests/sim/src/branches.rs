@@ -31,6 +31,11 @@ pub struct Branching {
     pub final_destination: Option<Destination>,
     /// Whether those contradict the stored deltas.
     pub contradicts_deltas: bool,
+    /// Until when it leaves its last writes to another stopping member, and whether it does so now.
+    pub waits_for_peer_until: Option<Moment>,
+    pub awaits_peer: bool,
+    /// When its current attempt to back them up began, and how many came before.
+    pub final_attempt: (Moment, u32),
 }
 
 #[derive(Debug)]
@@ -170,9 +175,14 @@ pub(crate) fn final_destination(sim: &mut Sim, h: usize) -> Option<Destination> 
         }
         comparison
     };
+    let may_wait = host.process.as_ref()?.branching.waits_for_peer_until > Some(sim.queue.now());
     let known = known_final_branch(world, &store.branches());
     match known.unwrap_or_else(|| final_branch(world, &membership, &compare())) {
         FinalBranch::Existing(branch) => Some((membership.cluster, branch)),
+        FinalBranch::New(new) if new.is_covered() && may_wait => {
+            sim.hosts[h].process.as_mut()?.branching.awaits_peer = true;
+            None
+        }
         FinalBranch::New(new) => write_branch(sim, h, &new).ok().map(|_| (membership.cluster, Some(new.branch.id))),
         _ => None,
     }

@@ -29,6 +29,16 @@ pub struct NewBranch {
     pub replaces: Option<Version>,
 }
 
+impl NewBranch {
+    /// Returns whether the live branch is that of another stopping member, which is uploading all that this one has.
+    /// A new branch would cut that upload off.
+    #[must_use]
+    pub fn is_covered(&self) -> bool {
+        let live = self.record.live(self.branch.epoch, self.branch.cluster);
+        !self.branch.is_fork() && live.is_some_and(|live| live.reached >= self.branch.reached)
+    }
+}
+
 impl fmt::Display for Step {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

@@ -289,6 +289,11 @@ pub fn revival(record: &StoredBranches, revived: BranchId) -> Option<NewBranch> 
     Some(NewBranch { branch, record: record.branches.clone(), replaces: record.version.clone() })
 }
 
+/// How long a stopping member waits for the delta of another one, whose branch [covers](NewBranch::is_covered) its writes.
+pub const PEER_UPLOAD_TIMEOUT: Duration = Duration::from_secs(3);
+/// How often a stopping member starts again because another one's branch has cut off its snapshot.
+pub const FINAL_BACKUP_RETRIES: u32 = 3;
+
 /// Where a member whose etcd has stopped backs up its last writes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]

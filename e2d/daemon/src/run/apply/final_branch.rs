@@ -18,9 +18,8 @@ use std::error::Error;
 use std::time::Duration;
 use tokio::time::{Instant, timeout_at};
 
+const READ_TIMEOUT: Duration = Duration::from_secs(3);
 const RETRY_DELAY: Duration = Duration::from_millis(250);
-/// How long a member waits for the delta of another one, which has begun a branch for all of its writes.
-const PEER_UPLOAD_TIMEOUT: Duration = Duration::from_secs(3);
 
 type Cause = Box<dyn Error + Send + Sync>;
 
@@ -42,22 +41,23 @@ pub(super) enum BranchError {
 }
 
 impl Executor {
-    /// Retries until the store has been failing for `patience`.
+    /// Retries until the store has been failing for `timeout`, and waits up to `peer_timeout` for another member's upload.
     pub(super) async fn final_destination(
         &self,
         world: &World,
-        patience: Duration,
+        timeout: Duration,
+        peer_timeout: Duration,
     ) -> Result<Destination, BranchError> {
         let Some(membership) = world.state.place else { return Ok(Destination::default()) };
         let started = Instant::now();
 
         loop {
-            let waits_for_peer = started.elapsed() < PEER_UPLOAD_TIMEOUT;
-            let attempt = self.try_final_destination(world, &membership, started + patience, waits_for_peer);
+            let waits_for_peer = started.elapsed() < peer_timeout;
+            let attempt = self.try_final_destination(world, &membership, started + timeout, waits_for_peer);
             match Box::pin(attempt).await {
                 Ok(Some(found)) => return found,
                 Ok(None) => {}
-                Err(_) if started.elapsed() + RETRY_DELAY < patience => {}
+                Err(_) if started.elapsed() + RETRY_DELAY < timeout => {}
                 Err(error) => return Err(BranchError::Unknown(chain(&*error))),
             }
             tokio::time::sleep(RETRY_DELAY).await;
@@ -86,19 +86,22 @@ impl Executor {
 
         match choice {
             FinalBranch::Existing(branch) => Ok(destination(branch, &record.branches)),
+            FinalBranch::New(new) if waits_for_peer && new.is_covered() => Ok(None),
             FinalBranch::New(new) => {
-                // A new branch would cut off the other member's delta, which may have more writes.
-                let live = new.record.live(membership.epoch, membership.cluster);
-                let is_covered = live.is_some_and(|live| live.reached >= new.branch.reached);
-                if is_covered && waits_for_peer && !new.branch.is_fork() {
-                    return Ok(None);
-                }
-
                 let record = engine.begin_branch(&new).await?;
                 Ok(destination(Some(new.branch.id), &record.branches))
             }
             _ => Ok(Some(Err(BranchError::OtherHistory))),
         }
+    }
+
+    /// Returns whether another member has begun a branch that lacks this member's last backup.
+    pub(super) async fn is_cut_off(&self, membership: &Membership, destination: Destination, last: Revision) -> bool {
+        let Some(store) = self.context.store.as_deref().filter(|_| destination.branch.is_some()) else { return false };
+        let Ok(Ok(record)) = tokio::time::timeout(READ_TIMEOUT, branches::read(store)).await else { return false };
+
+        let history = record.branches.history(membership.epoch, membership.cluster, None);
+        !history.contains(BranchId::nonce(destination.branch, 0), last)
     }
 
     async fn compare_stopped(&self, world: &World, membership: &Membership) -> Result<BackupComparison, Cause> {

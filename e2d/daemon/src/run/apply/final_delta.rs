@@ -19,6 +19,7 @@ use e2d_backup::store::{Disposition, Store};
 use e2d_core::base::id::Revision;
 use e2d_core::observe::World;
 use e2d_core::plan::deltas;
+use e2d_core::protocol::branches::PEER_UPLOAD_TIMEOUT;
 use e2d_core::state::branches::BranchId;
 use e2d_core::state::local_state::Phase;
 use e2d_support::error::chain;
@@ -34,7 +35,7 @@ pub(super) const UPLOAD_TIMEOUT: Duration = Duration::from_secs(20);
 /// Delay between attempts.
 const RETRY_DELAY: Duration = Duration::from_millis(250);
 /// How long a pause waits to find its branch. Its final snapshot has the last writes anyway.
-const PAUSE_PATIENCE: Duration = Duration::from_secs(3);
+const PAUSE_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// How the upload of the final delta ended.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -55,7 +56,7 @@ impl Executor {
             return;
         }
 
-        match self.final_destination(world, PAUSE_PATIENCE).await {
+        match self.final_destination(world, PAUSE_TIMEOUT, PEER_UPLOAD_TIMEOUT).await {
             Ok(destination) => drop(self.upload_final_delta(world, destination.branch).await),
             Err(error) => tracing::info!(%error, "skipping the final delta"),
         }

@@ -20,6 +20,7 @@ use e2d_backup::{branches, lineage};
 use e2d_core::base::id::Revision;
 use e2d_core::observe::World;
 use e2d_core::plan::deltas;
+use e2d_core::protocol::branches::{FINAL_BACKUP_RETRIES, PEER_UPLOAD_TIMEOUT};
 use e2d_core::protocol::shutdown;
 use e2d_core::state::branches::BranchId;
 use e2d_core::state::lineage::Lineage;
@@ -29,7 +30,7 @@ use sd_notify::NotifyState;
 use std::error::Error;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
 /// How long a shutdown waits for a read of the store.
 const READ_TIMEOUT: Duration = Duration::from_secs(10);
@@ -54,8 +55,30 @@ impl Executor {
     pub(in crate::run) async fn back_up_last_writes(&self, world: &World) -> bool {
         let is_retry = self.has_tried_final_backup.swap(true, Ordering::Relaxed);
         self.record_auth(world).await;
-
         let Some(local_revision) = disk::read_revision(&self.context).await else { return true };
+
+        // The member that has cut this one off needs about as long for its own snapshot.
+        let mut peer_timeout = PEER_UPLOAD_TIMEOUT;
+        for _ in 0..=FINAL_BACKUP_RETRIES {
+            let started = Instant::now();
+            if let Some(is_done) = Box::pin(self.try_last_backup(world, local_revision, is_retry, peer_timeout)).await {
+                return is_done;
+            }
+            peer_timeout = PEER_UPLOAD_TIMEOUT + 2 * started.elapsed();
+        }
+
+        report_loss(world, None, local_revision, "other members keep ending this member's branch");
+        true
+    }
+
+    /// Returns `None` if another member's branch has cut off this member's snapshot.
+    async fn try_last_backup(
+        &self,
+        world: &World,
+        local_revision: Revision,
+        is_retry: bool,
+        peer_timeout: Duration,
+    ) -> Option<bool> {
         let log_loss_once = |restorable, error: &str| {
             if !is_retry {
                 report_loss(world, restorable, local_revision, error);
@@ -66,7 +89,7 @@ impl Executor {
             Ok(membership) => membership,
             Err(error) => {
                 log_loss_once(None, &chain(&*error));
-                return true;
+                return Some(true);
             }
         };
 
@@ -75,22 +98,22 @@ impl Executor {
         let has_backups = membership.is_some() || deltas::stream_to_flush(world).is_some();
         let found = match (has_backups, was_backed_up) {
             (false, _) => Ok(Destination::default()),
-            (true, true) => self.final_destination(world, RECHECK_TIMEOUT).await,
-            (true, false) => self.final_destination(world, UPLOAD_TIMEOUT).await,
+            (true, true) => self.final_destination(world, RECHECK_TIMEOUT, peer_timeout).await,
+            (true, false) => self.final_destination(world, UPLOAD_TIMEOUT, peer_timeout).await,
         };
         let destination = match found {
             Ok(destination) => destination,
             Err(error @ BranchError::OtherHistory) => {
                 log_loss_once(None, &error.to_string());
-                return true;
+                return Some(true);
             }
             Err(BranchError::Unknown(error)) if was_backed_up => {
                 log_unchecked(&error, local_revision);
-                return true;
+                return Some(true);
             }
             Err(BranchError::Unknown(error)) => {
                 log_loss_once(known_restorable, &error);
-                return false;
+                return Some(false);
             }
         };
 
@@ -101,7 +124,7 @@ impl Executor {
             if final_delta == FinalDelta::Done {
                 liveness::record_shutdown(&self.context, world, local_revision, None).await;
             }
-            return final_delta != FinalDelta::Unreachable;
+            return Some(final_delta != FinalDelta::Unreachable);
         };
 
         // Check the store even if all writes were backed up earlier, because it may have lost objects since.
@@ -114,11 +137,11 @@ impl Executor {
             Ok(audit) => audit.revision,
             Err(error) if was_backed_up => {
                 log_unchecked(&error, local_revision);
-                return true;
+                return Some(true);
             }
             Err(error) => {
                 log_loss_once(known_restorable, &error);
-                return false;
+                return Some(false);
             }
         };
 
@@ -128,11 +151,14 @@ impl Executor {
             let contradicts_deltas = final_delta == FinalDelta::Diverged;
             if let Some(obstacle) = shutdown::snapshot_obstacle(world, contradicts_deltas) {
                 log_loss_once(restorable, obstacle);
-                return true;
+                return Some(true);
             }
             if let Err(error) = Box::pin(self.snapshot_stopped(world, &membership, destination.branch)).await {
                 log_loss_once(restorable, &chain(&*error));
-                return false;
+                return Some(false);
+            }
+            if self.is_cut_off(&membership, destination, local_revision).await {
+                return None;
             }
         }
 
@@ -143,14 +169,14 @@ impl Executor {
             && let Some(restored) = shutdown::restored_before(&stored, &membership, local_revision)
         {
             log_loss_once(Some(restored), "a new epoch was restored before this node had stored its last writes");
-            return true;
+            return Some(true);
         }
 
         tokio::join!(
             liveness::record_shutdown(&self.context, world, local_revision, Some(local_revision)),
             self.record_reached(destination, local_revision),
         );
-        true
+        Some(true)
     }
 
     /// Without this record, a restore cannot notice that the last backups were lost.
