@@ -147,8 +147,9 @@ async fn find_from(
 
 /// Returns whether the deltas that a divergence has left behind follow this snapshot.
 fn is_base_of_other_history(listed: &ListedSnapshot, record: &Branches) -> bool {
-    let mut divergences =
-        record.forks().filter(|fork| fork.origin == Origin::Diverged && record.displaced_by(fork).is_some());
+    let mut divergences = record.forks().filter(|fork| {
+        fork.origin == Origin::Diverged && record.displaced_by(fork).is_some_and(|displaced| !displaced.is_deleted)
+    });
     divergences.any(|fork| {
         Stream { epoch: fork.epoch, cluster: fork.cluster } == listed.stream() && fork.from == listed.revision()
     })

@@ -20,6 +20,8 @@ use crate::snapshot::{PREFIX, SnapshotName};
 use crate::store::{Entry, Prefix, Store, StoreError};
 use e2d_core::base::id::{Epoch, Revision, SnapshotId};
 use e2d_core::observe::StoredBranches;
+use e2d_core::state::branches::BranchId;
+use e2d_core::state::lineage::Lineage;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
@@ -74,6 +76,13 @@ impl Reader {
     #[must_use]
     pub fn branches(&self) -> &StoredBranches {
         &self.record
+    }
+
+    /// Returns whether the last read could not tell which of the store's histories is live.
+    #[must_use]
+    pub fn lacks_branch_record(&self, lineage: &Lineage) -> bool {
+        let named = self.cache.keys().filter_map(|name| BranchId::of(name.nonce)).max();
+        self.record.branches.is_missing_for(lineage, named)
     }
 
     /// Returns the restorable snapshots that the last read left out, because they are of another history.

@@ -147,12 +147,16 @@ impl Branches {
         self.of_epoch(epoch, cluster).next_back()
     }
 
-    /// Returns whether a store with this lineage object has lost the record, and needs it to tell two histories apart.
+    /// Returns whether a store with two histories has lost this record, or has an outdated one. `named` is the highest
+    /// branch in the names of its snapshots.
     #[must_use]
-    pub fn is_missing_for(&self, lineage: &Lineage) -> bool {
+    pub fn is_missing_for(&self, lineage: &Lineage, named: Option<BranchId>) -> bool {
+        let last = self.list.last().map(|branch| branch.id);
+        let is_outdated = last.is_none() || last < named;
+
         // A pause names the snapshot that a resume starts from.
         let is_pinned = lineage.pinned.is_some_and(|pinned| pinned.epoch == lineage.epoch);
-        lineage.format == FORKED_FORMAT && self.list.is_empty() && !is_pinned
+        lineage.format == FORKED_FORMAT && is_outdated && !is_pinned
     }
 
     /// Returns the branches that left the history that was live before them.
@@ -160,12 +164,10 @@ impl Branches {
         self.list.iter().filter(|branch| branch.is_fork())
     }
 
-    /// Returns the branch that was live until this one began, unless its backups were deleted.
+    /// Returns the branch that was live until this one began.
     #[must_use]
     pub fn displaced_by(&self, branch: &Branch) -> Option<&Branch> {
-        self.of_epoch(branch.epoch, branch.cluster)
-            .rfind(|earlier| earlier.id < branch.id)
-            .filter(|earlier| !earlier.is_deleted)
+        self.of_epoch(branch.epoch, branch.cluster).rfind(|earlier| earlier.id < branch.id)
     }
 
     #[must_use]

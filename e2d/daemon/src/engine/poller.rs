@@ -297,9 +297,7 @@ async fn poll_once(poller: &mut Poller, ttl: Duration) -> Result<StorePoll, Stor
         passed: drill.failure_reason().is_none(),
     });
 
-    let record = &poller.reader.branches().branches;
-    let lacks_branch_record = stored_lineage.is_some_and(|lineage| record.is_missing_for(lineage));
-
+    let lacks_branch_record = stored_lineage.is_some_and(|lineage| poller.reader.lacks_branch_record(lineage));
     let view = StoreView {
         lineage,
         drill,

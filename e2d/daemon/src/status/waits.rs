@@ -13,7 +13,7 @@ use e2d_core::protocol::{branches, copies, names, peer_port};
 use e2d_core::state::node_details::BootstrapVeto;
 
 pub(crate) const MISSING_BRANCH_RECORD: &str =
-    "the backup store has had two histories, and has lost the `branches` object that says which one is live";
+    "the backup store has had two histories, and the `branches` object that says which one is live is lost or outdated";
 
 /// A node's objection to an empty cluster (S2).
 pub(crate) struct Blocked {

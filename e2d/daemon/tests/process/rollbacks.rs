@@ -122,7 +122,11 @@ fn a_paused_cluster_is_restored_to_the_other_history() -> Result<()> {
     wait_backed_up(&cluster, 3)?;
 
     cluster.run_ok(0, &["pause", "--yes"])?;
-    cluster.run_ok(0, &["restore", "--at", "now", "--branch", DISCARDED_BRANCH, "--cluster", "--yes"])?;
+    let restore = ["restore", "--at", "now", "--branch", DISCARDED_BRANCH, "--cluster", "--yes"];
+    cluster.assert_fails(0, 1, &[&restore[..], &["--lost=1234567890abcdef"]].concat(), &["MemberNotFound"])?;
+    assert_eq!(backed_up_value(&cluster, &[])?, "later", "the refused request has changed the live history");
+
+    cluster.run_ok(0, &restore)?;
 
     cluster.wait_health(0, "healthy")?;
     assert_eq!(cluster.value(0, "k")?, "earlier");
@@ -141,6 +145,7 @@ mod slow {
         cluster.assert_fails(0, 1, &["snapshot", "prune", "--delete-branch=3", "--yes"], &["is the live history"])?;
         cluster.run_ok(0, &["snapshot", "prune", "--delete-branch", DISCARDED_BRANCH, "--yes"])?;
 
+        cluster.assert_fails(0, 1, &["keys", "get", "k", "--branch", DISCARDED_BRANCH], &["were deleted"])?;
         let (_, notes) = cluster.outputs(0, &["snapshot", "list"])?;
         assert!(!notes.contains("another history"), "{notes}");
         let deltas = e2d_testkit::run_command(Command::new("find").arg(cluster.path("store/segments")))?;

@@ -22,7 +22,10 @@ pub(crate) fn requested(lineage: &Lineage) -> Option<(Source, &EpochEndRequest)>
 
 /// Returns the default restore point, with an optional warning for the claim's evidence.
 pub(crate) fn latest(world: &World, lineage: &Lineage) -> Result<(Source, Option<String>), Reason> {
-    if branches::is_record_missing(world) {
+    // The pause before a requested restore only notes a way back.
+    let has_operator_chosen =
+        lineage.ending.as_ref().is_some_and(|request| matches!(request.next, AfterPause::Restore(_)));
+    if branches::is_record_missing(world) && !has_operator_chosen {
         return Err(Reason::NoArchive);
     }
 

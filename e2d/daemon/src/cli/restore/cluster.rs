@@ -49,8 +49,23 @@ pub(super) async fn restore(args: &RestoreArgs, site: &SiteConfig, catalog: &Cat
     let socket = args.store.site.socket_path(site);
     let daemon_status = rpc::status(&socket).await?;
 
+    let request = EndRequest {
+        will: Will::Restore.into(),
+        lost: args.lost.iter().map(ToString::to_string).collect(),
+        archive: source.listed.archive.id.to_string(),
+        revision: source.revision.0,
+        dry_run: !args.yes,
+        force: false,
+    };
+
     // The nodes restore only from the live history.
     if let Some(revival) = revival(catalog, &daemon_status)? {
+        // The daemon cannot see the snapshot yet, but it can refuse the rest of the request before the store changes.
+        if let Some(live) = catalog.histories.live_snapshot {
+            let trial = EndRequest { archive: live.to_string(), revision: 0, dry_run: true, ..request.clone() };
+            cluster_request::submit(&socket, trial).await?;
+        }
+
         if !args.yes {
             print(&Preview::new(args, catalog, &source, Some(&daemon_status)).render(args.output)?)?;
             note("nothing was changed; add --yes to make that history the live one, and restore it");
@@ -64,14 +79,6 @@ pub(super) async fn restore(args: &RestoreArgs, site: &SiteConfig, catalog: &Cat
         note(&format!("that history is now the live one; `--branch {displaced}` selects the previous one"));
     }
 
-    let request = EndRequest {
-        will: Will::Restore.into(),
-        lost: args.lost.iter().map(ToString::to_string).collect(),
-        archive: source.listed.archive.id.to_string(),
-        revision: source.revision.0,
-        dry_run: !args.yes,
-        force: false,
-    };
     let reply = cluster_request::submit(&socket, request).await?;
     let is_recorded = reply.ordered;
 

@@ -165,21 +165,27 @@ impl Catalog {
 
     async fn with_contents(reader: &Reader, keys: Keys, contents: Contents) -> Result<Self, Failure> {
         let store = reader.store().clone();
-        let histories = Histories::of(reader, &contents);
         let lineage = match object::read_original_or_copy(&*store).await.map_err(unreadable)? {
             Some(found) => Lineage::decode(&found.bytes).map(|(lineage, _)| Some(lineage)),
             None => Ok(None),
         };
+        let histories = Histories::of(reader, &contents, lineage.as_ref().ok().and_then(Option::as_ref));
         Ok(Self { store: Arc::new(ProgressStore::new(store)), keys, contents, scope: None, histories, lineage })
     }
 
     /// Makes the catalog look like that of a store in which a branch is live, and its epoch the last.
     async fn select_branch(&mut self, id: BranchId) -> Result<(), Failure> {
-        let Some(branch) = self.histories.record.branches.find(id).copied().filter(|branch| !branch.is_deleted) else {
+        let Some(branch) = self.histories.record.branches.find(id).copied() else {
             let error = CatalogError::NoBranch { store: self.store.describe(), branch: id };
             let hint = "`e2d snapshot list` shows the histories that are not live, with their branches";
             return Err(Failure::failed_with_hint(error, hint).reason(Code::BranchUnavailable));
         };
+
+        if branch.is_deleted {
+            let message = format!("the backups of branch {id} were deleted with `e2d snapshot prune --delete-branch`");
+            let hint = "choose a snapshot or a time that `e2d snapshot list` shows".to_owned();
+            return Err(Failure::boxed(Exit::Failed, message.into(), Some(hint)).reason(Code::BranchUnavailable));
+        }
 
         self.store = branches::select(self.store.clone(), id);
         let mut reader = Reader::of_all(self.store.clone(), self.keys.clone());
@@ -202,7 +208,7 @@ impl Catalog {
 
     /// Hides all histories but the selected one: a branch of a store of `e2d run`, or an epoch of an agent's.
     pub(in crate::cli) async fn narrow(&mut self, flag: EpochFlag, wanted: Wanted) -> Result<(), Failure> {
-        if self.lacks_branch_record() {
+        if self.histories.lacks_record {
             note(&format!("{MISSING_BRANCH_RECORD}; this may read the discarded one"));
         }
 
@@ -233,17 +239,13 @@ impl Catalog {
         })
     }
 
-    fn lacks_branch_record(&self) -> bool {
-        matches!(&self.lineage, Ok(Some(lineage)) if self.histories.record.branches.is_missing_for(lineage))
-    }
-
     /// Fails if the latest backups may be of a discarded history.
     pub(in crate::cli) fn require_branch_record(&self) -> Result<(), Failure> {
-        if !self.lacks_branch_record() {
+        if !self.histories.lacks_record {
             return Ok(());
         }
-        let hint = "put that object back from an earlier version or the replica, or name a snapshot of \
-                    `e2d snapshot list` with --snapshot";
+        let hint = "put back the latest version of that object, from the bucket's old versions or the replica; or choose \
+                    a snapshot in `e2d snapshot list`, and pass its ID to `e2d restore`";
         let failure = Failure::boxed(Exit::Failed, MISSING_BRANCH_RECORD.into(), Some(hint.to_owned()));
         Err(failure.reason(StatusCode::BranchRecordMissing))
     }

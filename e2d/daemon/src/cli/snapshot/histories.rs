@@ -6,6 +6,7 @@ use e2d_backup::delta::Stream;
 use e2d_core::base::id::SnapshotId;
 use e2d_core::observe::StoredBranches;
 use e2d_core::state::branches::{Branch, BranchId, Origin};
+use e2d_core::state::lineage::Lineage;
 use jiff::Timestamp;
 use std::collections::BTreeSet;
 
@@ -13,6 +14,10 @@ use std::collections::BTreeSet;
 #[derive(Default)]
 pub(in crate::cli) struct Histories {
     pub(in crate::cli) record: StoredBranches,
+    /// Whether the store has two histories, and that record is lost or outdated.
+    pub(super) lacks_record: bool,
+    /// The live history's newest verified snapshot.
+    pub(in crate::cli) live_snapshot: Option<SnapshotId>,
     /// The snapshots of other histories.
     pub(super) snapshots: Vec<ListedSnapshot>,
     /// The verified snapshots of any history that have a checksum.
@@ -20,11 +25,15 @@ pub(in crate::cli) struct Histories {
 }
 
 impl Histories {
-    pub(super) fn of(reader: &Reader, contents: &Contents) -> Self {
+    pub(super) fn of(reader: &Reader, contents: &Contents, lineage: Option<&Lineage>) -> Self {
         let all = contents.archives.iter().chain(reader.other_histories());
         let with_checksum = all.filter(|listed| reader.checksum(listed).is_some()).map(|listed| listed.archive.id);
+        let is_restorable = |listed: &&ListedSnapshot| listed.verified.is_some() && !listed.archive.manifest.sealed;
+
         Self {
             record: reader.branches().clone(),
+            lacks_record: lineage.is_some_and(|lineage| reader.lacks_branch_record(lineage)),
+            live_snapshot: contents.archives.iter().rfind(is_restorable).map(|listed| listed.archive.id),
             snapshots: reader.other_histories().to_vec(),
             with_checksum: with_checksum.collect(),
         }

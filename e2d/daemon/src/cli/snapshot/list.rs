@@ -173,7 +173,7 @@ pub(super) fn list(catalog: &Catalog, format: Format) -> Result<String, Failure>
 
 /// Names the histories that are not live. One may consist of deltas alone, and so have no row.
 fn note_other_histories(catalog: &Catalog) {
-    for (fork, displaced) in catalog.histories.displaced() {
+    for (fork, displaced) in catalog.histories.displaced().filter(|(_, displaced)| !displaced.is_deleted) {
         let cause = if fork.origin == Origin::Diverged {
             "etcd did not continue it"
         } else {
