@@ -177,7 +177,9 @@ fn a_copy_of_all_volumes_in_another_network_is_fenced_through_the_store() -> Res
     ensure!(copy.write().is_err(), "the copy serves");
     original.assert_no_loss("beside a copy")?;
     copy.finish(&log_gate())?;
-    original.finish(&log_gate().allow("ContinuityLost", "the original takes the backups back"))
+
+    let gate = log_gate().allow("ContinuityLost", "the original takes the backups back");
+    original.finish(&gate.allow("ChallengeAnswered", "a copied disk that is older than a snapshot gets a new node ID"))
 }
 
 /// S6 S31: neither cluster has a gossip key or a pool.

@@ -135,13 +135,22 @@ impl Nemesis {
     }
 
     fn roll_back(&mut self) -> Result<()> {
+        let snapshots = self.site.snapshot_objects()?;
         self.site.save_image(&self.image())?;
         let (job, value) = self.draw_job();
         job.run(&self.site, &value)?;
         wait_until_restorable(&self.site)?;
 
-        // Without the store, etcd can reach the backups' revision before e2d has seen them.
         self.site.crash()?;
+
+        // Disks that are older than a snapshot wait for an operator (S3), so the round starts again.
+        if self.layout.kind != Kind::Agents && self.site.snapshot_objects()? != snapshots {
+            self.site.start()?;
+            wait_until_restorable(&self.site)?;
+            return self.roll_back();
+        }
+
+        // Without the store, etcd can reach the backups' revision before e2d has seen them.
         self.site.load_image(&self.image())?;
         self.site.connect_store(self.rng.random_bool(0.7))?;
         self.site.start()?;
@@ -285,6 +294,7 @@ fn retire(site: Site) -> Result<()> {
     let cause = "disks are rolled back and copied, and the store fails";
     let codes = [
         "BackupsAhead",
+        "BackupsIncomplete",
         "ContinuityLost",
         "WritesNotBackedUp",
         "DeltaChainBroken",
@@ -293,6 +303,7 @@ fn retire(site: Site) -> Result<()> {
         "StoreOfOtherHistory",
         "StoreUnreachable",
         "WriterLeaseFailed",
+        "ContinuityUnknown",
         "SourceUnreachable",
         "SourceNoLeader",
     ];

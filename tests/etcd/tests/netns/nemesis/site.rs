@@ -3,7 +3,7 @@
 use anyhow::{Result, ensure};
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_testkit::{LogGate, copy, wait_for};
-use e2d_tests_etcd::{Cluster, PlainCluster, Setup, WAIT_TIMEOUT};
+use e2d_tests_etcd::{Cluster, PlainCluster, Setup, WAIT_TIMEOUT, files};
 use serde_json::Value;
 use std::time::Duration;
 
@@ -66,6 +66,10 @@ impl Site {
     pub(super) fn has_forked(&self) -> Result<bool> {
         let lineage: Value = serde_json::from_slice(&fs_err::read(self.store.join("lineage"))?)?;
         Ok(lineage["format"] == 2)
+    }
+
+    pub(super) fn snapshot_objects(&self) -> Result<usize> {
+        Ok(files(&self.store.join("archives"))?.len())
     }
 
     /// Lists the directories that hold the machines' state.
