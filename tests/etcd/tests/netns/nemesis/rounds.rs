@@ -207,6 +207,8 @@ impl Nemesis {
         let has_agents = self.layout.kind == Kind::Agents;
         watch(&[&self.site, &copy], Duration::from_secs(if has_agents { 55 } else { 15 }))?;
 
+        // An original that stops before it has taken the backups back leaves them to the copy.
+        wait_until_restorable(&self.site)?;
         self.site.stop()?;
         let downtime = self.seconds(6, 10);
         watch(&[&copy], downtime)?;
