@@ -327,6 +327,8 @@ fn finish(sim: &mut Sim, running: RunningAction, outcome: Outcome) {
             world.observe_data_dir(data);
             // A new node ID also gets a new boot ID, so peers see a process that they have never contacted.
             (world.me.boot, process.boot) = (fresh, fresh);
+            // The result of a running step is addressed to the former boot ID, and never arrives.
+            process.branching.is_busy = false;
             process.busy = Default::default();
             sim.join_gossip(h);
             sim.start_timers(h);

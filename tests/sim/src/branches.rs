@@ -21,7 +21,7 @@ pub type Destination = (ClusterId, Option<BranchId>);
 /// What a process keeps for its steps.
 #[derive(Debug, Default)]
 pub struct Branching {
-    is_busy: bool,
+    pub is_busy: bool,
     /// What its last schedule waits for.
     pub waits: Vec<Wait>,
     pub reads: BranchReads,
