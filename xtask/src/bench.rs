@@ -208,11 +208,12 @@ mod tests {
     }
 
     #[test]
-    fn all_run_by_default_but_t13_needs_the_previous_release() {
+    fn all_run_by_default_but_comparisons_need_the_previous_release() {
         assert_eq!(selected("--previous e2d").unwrap().len(), BENCHMARKS.len());
-        assert_eq!(selected("all T1").unwrap().len(), BENCHMARKS.len() - 1);
+        assert_eq!(selected("all T1").unwrap().len(), BENCHMARKS.len() - COMPARISONS.len());
         assert_eq!(selected("T13 --previous e2d").unwrap(), ["regression"]);
         assert!(selected("T13").is_err());
+        assert!(selected("T21").is_err());
     }
 
     #[test]
