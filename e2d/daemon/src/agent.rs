@@ -3,7 +3,6 @@
 //! [`e2d_agent`] makes every decision, and `driver` applies its steps. `observe` keeps one connection to etcd. `opening`
 //! compares etcd with the backups, and begins epochs. A `session` runs the engine's tasks while this agent writes.
 
-mod allocator;
 mod continuity;
 mod driver;
 mod event;
@@ -18,8 +17,8 @@ use crate::agent_store::{self, DATA_DIR_MARKER, Standing};
 use crate::code::Code;
 use crate::config::AgentConfig;
 use crate::config::value;
-use crate::engine::Engine;
 use crate::engine::replica::Replicator;
+use crate::engine::{Engine, allocator};
 use crate::http::{self, Endpoints, ServerState};
 use crate::source::Connection;
 use crate::status::proof::Proof;

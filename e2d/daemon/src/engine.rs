@@ -4,6 +4,7 @@
 //! the planned actions with the methods of [`Engine`], and steers the background tasks through `watch` channels. It
 //! passes their reports to [`progress`] and [`health`], which update the world and the status.
 
+pub(crate) mod allocator;
 pub(crate) mod audit;
 pub(crate) mod auth_recorder;
 pub(crate) mod branch;

@@ -1,8 +1,8 @@
 //! The work before a session: comparing etcd with the backups.
 
-use super::{Context, allocator, continuity, observe, problem};
+use super::{Context, continuity, observe, problem};
 use crate::agent_store::{AgentStoreError, Opened};
-use crate::engine::Engine;
+use crate::engine::{Engine, allocator};
 use crate::source::Connection;
 use e2d_agent::continuity::{Compared, Comparison, Discontinuity, Finding, StoredEpoch};
 use e2d_agent::lineage::{Recorded, ReplicaLineage};

@@ -1,11 +1,11 @@
 //! A writer's session: the engine's tasks for one epoch, on one connection, in one term of the lease.
 
 use super::event::{Outcome, SessionEvent};
-use super::{Context, EVENT_QUEUE, allocator};
+use super::{Context, EVENT_QUEUE};
 use crate::admin::request::Request;
 use crate::config::{SiteConfig, etcd_path};
 use crate::engine::delta_writer::Recording;
-use crate::engine::{Engine, Etcd, audit, delta_writer};
+use crate::engine::{Engine, Etcd, allocator, audit, delta_writer};
 use crate::source::{AuthReader, Connection};
 use e2d_core::base::version::Release;
 use e2d_core::decision::action::Action;

@@ -2,6 +2,7 @@
 
 mod scan;
 
+use super::allocator;
 use e2d_backup::checksum::{Checksum, KeyIndex};
 use e2d_backup::database::{DatabaseError, Position, Record};
 use e2d_core::base::id::Revision;
@@ -121,6 +122,9 @@ impl Follower {
         let index = Box::pin(scan::all_keys(client, revision)).await?;
         let checksum = index.checksum();
         *self.index = Some(index);
+
+        // The index has grown between the scan's pages, so those have left holes in the heap.
+        allocator::release_free_pages();
 
         let mut known = lock(&self.known);
         known.last = revision;

@@ -1,6 +1,6 @@
 //! Takes snapshots, uploads them, and verifies them by reading them back.
 
-use super::{Engine, Etcd};
+use super::{Engine, Etcd, allocator};
 use crate::admin::request::SnapshotReceipt;
 use e2d_backup::catalogue::{self, DamagedSnapshot, ListedSnapshot};
 use e2d_backup::keys::Keys;
@@ -136,7 +136,10 @@ async fn await_check(
     // Allow for the download, plus decompressing and reading at 1 MiB/s.
     let Manifest { stored, plain, .. } = &snapshot.manifest;
     let timeout = store.patience(stored.size_bytes) + Duration::from_secs(plain.size_bytes >> 20);
-    let why = match tokio::time::timeout(timeout, check).await {
+    let checked = tokio::time::timeout(timeout, check).await;
+    allocator::release_free_pages();
+
+    let why = match checked {
         Ok(Ok(check)) => return to_receipt(snapshot, check.outcome),
         Ok(Err(error)) => chain(&error),
         Err(_) => format!("verification timed out after {} s", timeout.as_secs()),

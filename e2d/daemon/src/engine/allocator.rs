@@ -1,9 +1,10 @@
-//! Makes glibc's allocator return freed memory sooner, at the cost of more page faults. An agent shares its machine with
-//! a control plane, and no restore waits for it.
+//! Makes glibc's allocator return freed memory sooner, at the cost of more page faults.
 #![cfg_attr(target_env = "gnu", expect(unsafe_code, reason = "mallopt and malloc_trim have no safe wrappers"))]
 
 /// Gives each large buffer its own mapping, so that freeing it leaves no hole in the heap. Call it before starting a thread.
-pub(super) fn map_large_buffers() {
+///
+/// That suits an agent, which shares its machine with a control plane, and for which no restore waits.
+pub(crate) fn map_large_buffers() {
     #[cfg(target_env = "gnu")]
     // SAFETY: mallopt takes two integers, and no other thread is running yet. A rejected option has no effect.
     unsafe {
@@ -12,7 +13,7 @@ pub(super) fn map_large_buffers() {
 }
 
 /// Returns the heap's free pages to the OS. By itself, glibc returns only those at its end.
-pub(super) fn release_free_pages() {
+pub(crate) fn release_free_pages() {
     #[cfg(target_env = "gnu")]
     // SAFETY: malloc_trim is thread-safe, and changes no live allocation.
     unsafe {
