@@ -97,7 +97,8 @@ impl DeltaCopier {
         };
 
         // Rebuild `self.copied` from the replica's intact deltas. `reach` follows them up to the first gap.
-        let intact = self.route.auditor.intact_deltas(stream, start, self.depth).await?;
+        let record = branches::read(&*self.route.replica.store).await?.branches;
+        let intact = self.route.auditor.intact_deltas(&record, stream, start, self.depth).await?;
         self.set_listing(stream, &intact.deltas);
         let copied_up_to = self.copied.reach(start);
         self.resume_after = Some(copied_up_to);

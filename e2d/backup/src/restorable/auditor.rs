@@ -16,6 +16,7 @@ use crate::keys::{KeyError, KeyLocation, Keys};
 use crate::snapshot::{MAX_MANIFEST_BYTES, recorded_checksum};
 use crate::store::{Key, Stamp, Store, Version};
 use e2d_core::base::id::{LineageId, Revision, SnapshotId};
+use e2d_core::state::branches::Branches;
 use e2d_support::error::chain;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -120,6 +121,19 @@ impl Auditor {
         stream: Stream,
         depth: Depth,
     ) -> Result<Audit, DeltaError> {
+        let record = branches::read(&*self.store).await.map_err(DeltaError::List)?;
+        self.audit_with_record(snapshots, &record.branches, lineage, stream, depth).await
+    }
+
+    /// Like [`Self::audit`], with the branch record that was read with the listing. That saves a request.
+    pub async fn audit_with_record(
+        &self,
+        snapshots: &Contents,
+        record: &Branches,
+        lineage: LineageId,
+        stream: Stream,
+        depth: Depth,
+    ) -> Result<Audit, DeltaError> {
         self.check_writer_key().await;
 
         // No delta follows the final snapshot of a sealed disk, so none is named.
@@ -132,7 +146,8 @@ impl Auditor {
             return Ok(Audit { revision: None, damage: skipped, overlap: None, links: None, has_other_history: false });
         };
 
-        let Intact { deltas, unusable, last_left_out } = self.intact_deltas(stream, base.revision(), depth).await?;
+        let Intact { deltas, unusable, last_left_out } =
+            self.intact_deltas(record, stream, base.revision(), depth).await?;
         let links = match depth {
             Depth::Full => Some(self.follow_checksums(base, &deltas).await?),
             Depth::Quick => None,
@@ -213,11 +228,12 @@ impl Auditor {
 
     pub(crate) async fn intact_deltas(
         &self,
+        record: &Branches,
         stream: Stream,
         after: Revision,
         depth: Depth,
     ) -> Result<Intact, DeltaError> {
-        let history = branches::history(&*self.store, stream).await.map_err(DeltaError::List)?;
+        let history = branches::history_in(&*self.store, record, stream);
         let listing = delta::list_versions(&*self.store, &self.keys, stream, &history, after, Revision(i64::MAX)).await;
         let Listing { deltas: mut listed, last_left_out } = listing.map_err(DeltaError::List)?;
         self.checked().deltas.retain(|name, _| name.stream == stream && name.last > after);

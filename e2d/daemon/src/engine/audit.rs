@@ -109,7 +109,10 @@ impl AuditedStore {
         let stream = stream_of(membership);
         let audit = async {
             let snapshots = self.snapshots.snapshots().await.map_err(|error| chain(&error))?;
-            self.auditor.audit(&snapshots, membership.lineage, stream, depth).await.map_err(|error| chain(&error))
+            let record = &self.snapshots.branches().branches;
+
+            let audit = self.auditor.audit_with_record(&snapshots, record, membership.lineage, stream, depth);
+            audit.await.map_err(|error| chain(&error))
         };
         let timed_out = |_| Err(format!("reading the backup store timed out after {} s", limit.as_secs()));
         timeout(limit, Box::pin(audit)).await.unwrap_or_else(timed_out)
