@@ -185,6 +185,9 @@ impl Copier {
 
         let mut replica_contents = self.pruner.snapshots(&replica.store, &replica.keys).await?;
         let source_contents = self.source.snapshots().await?;
+        if self.source.has_mixed_histories(&lineage) {
+            return Err(ReplicaError::NoBranchRecord(source.store.describe()));
+        }
 
         // The replica may not know yet that the source has discarded some of its backups.
         let record = self.source.branches().branches.clone();

@@ -81,8 +81,17 @@ impl Reader {
     /// Returns whether the last read could not tell which of the store's histories is live.
     #[must_use]
     pub fn lacks_branch_record(&self, lineage: &Lineage) -> bool {
-        let named = self.cache.keys().filter_map(|name| BranchId::of(name.nonce)).max();
-        self.record.branches.is_missing_for(lineage, named)
+        self.record.branches.is_missing_for(lineage, self.highest_branch())
+    }
+
+    /// Returns whether the last read may have listed the snapshots of two histories as one.
+    pub(crate) fn has_mixed_histories(&self, lineage: &Lineage) -> bool {
+        self.highest_branch().is_some() && self.lacks_branch_record(lineage)
+    }
+
+    /// Returns the highest branch in the names of the last read's snapshots.
+    pub(crate) fn highest_branch(&self) -> Option<BranchId> {
+        self.cache.keys().filter_map(|name| BranchId::of(name.nonce)).max()
     }
 
     /// Returns the restorable snapshots that the last read left out, because they are of another history.

@@ -30,6 +30,8 @@ pub enum ReplicaError {
     UnencryptedSource(String),
     #[error("{0} has no lineage object, so it has no cluster's backups to copy")]
     NoLineage(String),
+    #[error("{0} has had two histories, and the `branches` object that says which one is live is lost or outdated")]
+    NoBranchRecord(String),
     #[error("cannot read the latest backup in {store}: {reason}")]
     Unreadable { store: String, reason: String },
     #[error("snapshot {0} was deleted from the source during the copy")]

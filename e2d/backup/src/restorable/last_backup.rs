@@ -23,7 +23,7 @@ pub struct LastBackup {
     pub revision: Option<Revision>,
     /// `None` if no readable backup states it.
     pub checksum: Option<Checksum>,
-    /// The highest branch in the names of the last backups.
+    /// The highest branch in the names of the last backups, of any epoch.
     pub highest_branch: Option<BranchId>,
 }
 
@@ -62,9 +62,8 @@ impl LastBackup {
             (revision, checksum) = (last_unusable, None);
         }
 
-        let nonces =
-            snapshots().map(|listed| listed.archive.manifest.nonce).chain(deltas.keys().map(|name| name.writer));
-        let highest_branch = nonces.filter_map(BranchId::of).max();
+        let of_deltas = deltas.keys().filter_map(|name| BranchId::of(name.writer)).max();
+        let highest_branch = reader.highest_branch().max(of_deltas);
         Ok(Self { record: reader.branches().clone(), revision, checksum, highest_branch })
     }
 }

@@ -35,6 +35,8 @@ pub enum Finding {
     Ahead(Revision),
     /// The backups have another checksum than etcd at this revision.
     Differs(Revision),
+    /// The store has two histories, and has lost the record that tells them apart. Any backup may be of the other one.
+    Ambiguous(Revision),
 }
 
 impl Finding {
@@ -42,16 +44,18 @@ impl Finding {
     pub fn revision(self) -> Revision {
         match self {
             Self::Empty => Revision(0),
-            Self::Equal(revision) | Self::Unknown(revision) | Self::Ahead(revision) | Self::Differs(revision) => {
-                revision
-            }
+            Self::Equal(revision)
+            | Self::Unknown(revision)
+            | Self::Ahead(revision)
+            | Self::Differs(revision)
+            | Self::Ambiguous(revision) => revision,
         }
     }
 
-    /// Returns whether the backups are of another history than etcd.
+    /// Returns whether the backups include another history than etcd's.
     #[must_use]
     pub fn is_contradiction(self) -> bool {
-        matches!(self, Self::Ahead(_) | Self::Differs(_))
+        matches!(self, Self::Ahead(_) | Self::Differs(_) | Self::Ambiguous(_))
     }
 }
 

@@ -208,6 +208,8 @@ pub(crate) fn next_branch(
     } else if superseded.is_some() && has_no_writes {
         // Skipping it discards no write. A copy's snapshot would make this cluster's disks look rolled back.
         (Origin::Continued, superseded, *etcd, Revision(0))
+    } else if matches!(finding, Finding::Ambiguous(_)) {
+        (Origin::Diverged, live, Revision(0), *etcd)
     } else if finding.is_contradiction() {
         // The histories may have parted anywhere before this. Their checksums keep earlier backups from being joined.
         let parted_by = finding.revision().min(*etcd);

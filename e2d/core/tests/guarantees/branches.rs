@@ -7,7 +7,7 @@ use e2d_core::decision::step::{NewBranch, Step, Wait};
 use e2d_core::observe::{BackupComparison, EpochEnd, Finding, LivenessRecord, Proof, StoredBranches, World};
 use e2d_core::plan::{deltas, schedule};
 use e2d_core::protocol::{branches, liveness};
-use e2d_core::state::branches::{Branches, Origin};
+use e2d_core::state::branches::{BranchId, Branches, Origin};
 use e2d_core::state::lineage::{FORKED_FORMAT, Lineage};
 
 const SNAPSHOT: i64 = 50;
@@ -110,6 +110,22 @@ fn a_later_branch_is_skipped_and_counts_as_a_fork_only_if_it_has_other_keys() {
 
         let branch = new_branch(&world).branch;
         assert_eq!((branch.origin, branch.parent), (origin, Some(own.id)), "{finding:?}");
+    }
+}
+
+#[test]
+fn a_forked_store_that_has_lost_its_record_gets_a_history_without_any_old_backup() {
+    let lineage = Lineage { format: FORKED_FORMAT, ..live_lineage(1) };
+    let named = Some(BranchId(3));
+
+    for finding in [Finding::Equal(Revision(70)), Finding::Unknown(Revision(70)), Finding::Ahead(Revision(90))] {
+        let mut world = started(&lineage);
+        world.on_backups_compared(BackupComparison::new(StoredBranches::default(), finding, ETCD, named), world.now);
+        pass_copy_check(&mut world);
+
+        let branch = new_branch(&world).branch;
+        assert_eq!((branch.origin, branch.from), (Origin::Diverged, Revision(0)), "{finding:?}");
+        assert!(branch.parent > named, "{finding:?}: the old backups have no branch of their own");
     }
 }
 

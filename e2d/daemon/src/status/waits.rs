@@ -87,6 +87,11 @@ pub(crate) fn explain(world: &World, reason: &Reason) -> (String, String) {
         return (StatusCode::BranchRecordMissing.to_string(), MISSING_BRANCH_RECORD.to_owned());
     }
 
+    if matches!(reason, Reason::ArchiveIsAhead { .. }) && branches::is_record_missing(world) {
+        let message = format!("{reason}; that snapshot may be a discarded one, because {MISSING_BRANCH_RECORD}");
+        return (StatusCode::BranchRecordMissing.to_string(), message);
+    }
+
     if *reason == Reason::LineageVanished
         && let Some(newer) = world.newer_epoch_in_backups()
     {

@@ -178,6 +178,50 @@ mod slow {
     }
 
     #[test]
+    fn a_restart_without_the_branch_record_does_not_revive_the_discarded_writes() -> Result<()> {
+        let mut cluster = rolled_back("rollback-record-restart")?;
+        put(&cluster, "later")?;
+        wait_backed_up(&cluster, 3)?;
+        ensure!(cluster.stop(0)?.success());
+        fs_err::remove_file(cluster.path("store/branches"))?;
+
+        let replica = cluster.path("replica");
+        fs_err::create_dir(&replica)?;
+        let copy = ["snapshot", "copy", "--to", &format!("file://{replica}/")];
+        cluster.assert_fails(0, 1, &copy, &["BranchRecordMissing"])?;
+
+        cluster.start_all()?;
+        wait_backed_up(&cluster, 3)?;
+        assert_eq!(backed_up_value(&cluster, &[])?, "later");
+        cluster.run_ok(0, &copy)?;
+        cluster.finish(&log_gate())
+    }
+
+    #[test]
+    fn a_restore_by_id_without_the_branch_record_is_needed_only_once() -> Result<()> {
+        let mut cluster = rolled_back("rollback-record-restore")?;
+        wait_backed_up(&cluster, 2)?;
+        let listed: Value = serde_json::from_str(&cluster.run_ok(0, &["snapshot", "list", "-o", "json"])?)?;
+        let snapshot = listed[0]["id"].as_str().context("no snapshot is listed")?;
+
+        ensure!(cluster.stop(0)?.success());
+        fs_err::remove_dir_all(cluster.data_dir(0))?;
+        fs_err::remove_file(cluster.path("store/branches"))?;
+        cluster.start(0)?;
+        cluster.wait_status(0, "the refusal", |status| status["health"]["reason"] == "BranchRecordMissing")?;
+
+        cluster.run_ok(0, &["restore", snapshot, "--cluster", "--yes"])?;
+        cluster.wait_health(0, "healthy")?;
+        put(&cluster, "restored")?;
+
+        ensure!(cluster.stop(0)?.success());
+        fs_err::remove_dir_all(cluster.data_dir(0))?;
+        cluster.start_all()?;
+        assert_eq!(cluster.value(0, "k")?, "restored");
+        cluster.finish(&log_gate())
+    }
+
+    #[test]
     fn an_older_release_refuses_a_store_with_two_histories() -> Result<()> {
         let cluster = rolled_back("rollback-refused")?;
         wait_backed_up(&cluster, 2)?;

@@ -86,8 +86,11 @@ impl World {
     }
 
     /// Records the result of [`Step::CompareBackups`](crate::decision::step::Step), which started at `at`.
-    pub fn on_backups_compared(&mut self, comparison: BackupComparison, at: Moment) {
+    pub fn on_backups_compared(&mut self, mut comparison: BackupComparison, at: Moment) {
         self.observe_branches(comparison.record.clone(), at);
+        if self.is_ambiguous(&comparison) {
+            comparison.finding = Finding::Ambiguous(comparison.finding.revision());
+        }
         let is_outdated = live(self).map(|live| live.id) > live_in(self, &comparison.record).map(|live| live.id);
 
         // A follower that saw the backups of a discarded history shrink expects a snapshot beyond etcd's revision.
@@ -106,6 +109,16 @@ impl World {
             state.failure = None;
         }
         state.comparison = Some(Seen { value: comparison, at: now });
+    }
+
+    /// Returns whether the compared backups may mix two histories, which neither the store nor this process can tell apart.
+    fn is_ambiguous(&self, comparison: &BackupComparison) -> bool {
+        let BackupComparison { record, finding, highest_branch, .. } = comparison;
+        let has_branched_backups = *finding != Finding::Empty && highest_branch.is_some();
+        let is_lost = self.lineage().is_some_and(|lineage| record.branches.is_missing_for(lineage, *highest_branch));
+        let is_remembered = state(self).is_some_and(|state| state.lost_record.is_some());
+
+        has_branched_backups && is_lost && !is_remembered
     }
 
     /// Records that this process has added a branch to the record. Discard the polls of the store that are in flight.

@@ -6,6 +6,7 @@ use crate::cli::exit::{Exit, Failure};
 use crate::cli::output::{Format, json, note, print};
 use crate::cli::site::{SiteArgs, given_flags};
 use crate::config::{self, InvalidConfigError, RawConfig, Replica, SiteConfig};
+use crate::status::code::Code as StatusCode;
 use crate::store;
 use clap::Args;
 use e2d_backup::replica::{Copier, DeltaCopier, KeyedStore, Reach, ReplicaError, Route};
@@ -120,6 +121,12 @@ async fn copy_all(route: Arc<Route>) -> Result<(usize, usize, Option<Reach>), Re
 }
 
 fn failed(error: ReplicaError) -> Failure {
+    if matches!(error, ReplicaError::NoBranchRecord(_)) {
+        let hint = "nothing was copied; a running cluster writes that object again within a minute; otherwise put back \
+                    its latest version, from the bucket's old versions or the replica";
+        return Failure::failed_with_hint(error, hint).reason(StatusCode::BranchRecordMissing);
+    }
+
     if error.is_refusal() {
         let hint = match error {
             ReplicaError::OtherSource { .. } => {

@@ -3,6 +3,7 @@
 use super::{Reconciler, details, send_if_changed};
 use crate::code::Code;
 use crate::engine::audit::Audited;
+use crate::status::waits::MISSING_BRANCH_RECORD;
 use e2d_core::observe::{BackupComparison, Finding};
 use e2d_core::protocol::branches;
 
@@ -28,6 +29,9 @@ impl Reconciler {
 fn describe(BackupComparison { finding, etcd, .. }: &BackupComparison) -> String {
     let revision = finding.revision();
     let evidence = match finding {
+        Finding::Ambiguous(_) => {
+            return format!("{MISSING_BRANCH_RECORD}; writes are backed up once a new one has begun");
+        }
         Finding::Ahead(_) => format!("etcd was at revision {etcd}, but the backups reach revision {revision}"),
         _ => format!("etcd's keys at revision {revision} differ from the backups"),
     };
