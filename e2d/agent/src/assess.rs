@@ -58,7 +58,7 @@ impl Agent {
         }
 
         let (report, reported) = self.current_report().zip(self.backed_up())?;
-        let Verdict::Proved(proved) = self.verdict_on(self.epoch()).filter(|_| self.rival.is_none())? else {
+        let Verdict::Proved(proved) = self.verdict_on(self.epoch()).filter(|_| !self.has_rival())? else {
             return None;
         };
 

@@ -4,6 +4,7 @@
 //! after their read, so the holder stops first.
 
 mod object;
+mod states;
 #[cfg(test)]
 mod tests;
 
@@ -14,6 +15,7 @@ use e2d_core::base::id::{NodeId, Nonce};
 use e2d_core::base::time::Moment;
 use e2d_core::observe::Version;
 use object::Seen;
+use states::{Access, Basis, Role};
 use std::time::Duration;
 
 pub const LEASE_DURATION: Duration = Duration::from_secs(16);
@@ -101,58 +103,71 @@ struct Sent {
     lease: Option<Lease>,
 }
 
-#[derive(Clone, Debug, Default)]
-#[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
+#[derive(Clone, Debug)]
 pub struct Election {
     node: NodeId,
     name: String,
     /// Whether the store charges for requests.
     is_metered: bool,
+
+    role: Role,
+    access: Access,
+    basis: Basis,
+
     seen: Option<Seen>,
     in_flight: Option<Sent>,
     /// The last write that may have been applied without a reply.
     unconfirmed: Option<Sent>,
     /// When the last successful request was sent, and when it ended.
     checked: Option<(Moment, Moment)>,
-    /// Whether no write has been sent since the last read.
-    has_read: bool,
-    /// Whether the last request wrote the lease as its holder, so that the next renewal needs no read.
-    has_renewed: bool,
+
     next_poll: Moment,
     /// No write is sent, and no failed request is repeated, before this time.
     retry_at: Moment,
     write_latency: Duration,
-    is_taking_snapshot: bool,
+    renew_interval: Duration,
     writes: u64,
-    is_writer: bool,
-    terms: u64,
-    error: Option<String>,
-    has_write_failed: bool,
 }
 
 impl Election {
     /// `node` must be unique to this process.
     pub(crate) fn new(node: NodeId, name: String, is_metered: bool) -> Self {
-        Self { node, name, is_metered, ..Self::default() }
+        Self {
+            node,
+            name,
+            is_metered,
+            role: Role::Standby { last_term: 0 },
+            access: Access::Working,
+            basis: Basis::Unknown,
+            seen: None,
+            in_flight: None,
+            unconfirmed: None,
+            checked: None,
+            next_poll: Moment::default(),
+            retry_at: Moment::default(),
+            write_latency: Duration::ZERO,
+            renew_interval: RENEW_INTERVAL,
+            writes: 0,
+        }
     }
 
     /// Returns the term while this agent is the writer. It outlasts a late renewal, and changes only if another agent
     /// may have written in between.
     #[must_use]
     pub fn term(&self) -> Option<u64> {
-        self.is_writer.then_some(self.terms)
+        self.role.term()
     }
 
     /// Returns until when this agent may change the store (S29).
     #[must_use]
     pub fn valid_until(&self) -> Option<Moment> {
-        self.seen.as_ref().filter(|seen| self.is_writer && seen.is_fresh()).map(Seen::expires_at)
+        self.seen.as_ref().filter(|seen| self.role.is_writer() && seen.is_fresh()).map(Seen::expires_at)
     }
 
     /// Returns why the lease cannot be read or written.
     #[must_use]
     pub fn error(&self) -> Option<&str> {
-        self.error.as_deref()
+        self.access.error()
     }
 
     #[must_use]
@@ -169,7 +184,7 @@ impl Election {
 
     /// Returns whether nobody can hold the lease, because the store refuses to write it.
     pub(crate) fn is_unwritable(&self, now: Moment) -> bool {
-        self.has_write_failed && self.other_holder(now).is_none()
+        self.access.has_write_failed() && self.other_holder(now).is_none()
     }
 
     /// Returns whether the store may show this agent as the holder.
@@ -181,28 +196,31 @@ impl Election {
     /// Ends the term. Writes must stop before the release lets another agent start.
     pub(crate) fn step_down_unless(&mut self, is_eligible: bool) {
         let has_successor = self.seen.as_ref().is_some_and(|seen| seen.successor().is_some());
-        self.is_writer &= is_eligible && !has_successor;
+        if !is_eligible || has_successor {
+            self.role.step_down();
+        }
     }
 
     /// Returns the next request, if one is due, and notes that it is sent.
     pub(crate) fn next_request(&mut self, candidacy: Candidacy, now: Moment) -> Option<Request> {
-        self.is_taking_snapshot = candidacy.is_taking_snapshot;
+        self.renew_interval = if candidacy.is_taking_snapshot { BUSY_RENEW_INTERVAL } else { RENEW_INTERVAL };
         if self.in_flight.is_some() {
             return None;
         }
 
         let action = self.plan(&candidacy, now);
+        let is_renewal = self.role.is_writer() && self.basis == Basis::Renewal;
         let is_due = match action {
             Action::Wait => now >= self.next_poll,
-            Action::Hold if self.is_writer && self.has_renewed => now >= self.renew_at() || self.has_news(&candidacy),
+            Action::Hold if is_renewal => now >= self.renew_at() || self.has_news(&candidacy),
             _ => now >= self.retry_at,
         };
         if !is_due {
             return None;
         }
 
-        let has_just_read = self.has_read && self.checked.is_some_and(|(_, at)| now.since(at) < POLL_INTERVAL);
-        if action == Action::Wait || !(self.has_renewed || has_just_read) {
+        let has_just_checked = self.checked.is_some_and(|(_, at)| now.since(at) < POLL_INTERVAL);
+        if action == Action::Wait || !self.basis.allows_write(has_just_checked) {
             self.in_flight = Some(Sent { at: now, action, lease: None });
             return Some(Request::Read);
         }
@@ -210,14 +228,14 @@ impl Election {
         self.writes += 1;
         let lease = self.next_lease(action, candidacy, now);
         self.in_flight = Some(Sent { at: now, action, lease: Some(lease.clone()) });
-        (self.has_read, self.has_renewed) = (false, false);
+        self.basis = Basis::Unknown;
         Some(Request::Write { lease: Box::new(lease), expected: self.seen.as_ref().map(|seen| seen.version.clone()) })
     }
 
     /// Returns the next time after `now` at which a request may become due.
     pub(crate) fn wake_at(&self, delay: Duration, now: Moment) -> Option<Moment> {
         let free_at = self.seen.as_ref().map(|seen| seen.free_at() + delay);
-        let times = if self.has_renewed {
+        let times = if self.basis == Basis::Renewal {
             [Some(self.renew_at()), None, None]
         } else {
             [Some(self.next_poll), Some(self.retry_at), free_at]
@@ -253,8 +271,7 @@ impl Election {
 
     /// A slow store gets an earlier start, so that the renewal ends before the lease does.
     fn renew_at(&self) -> Moment {
-        let regular = if self.is_taking_snapshot { BUSY_RENEW_INTERVAL } else { RENEW_INTERVAL };
-        let interval = regular.min(LEASE_DURATION.saturating_sub(2 * self.write_latency));
+        let interval = self.renew_interval.min(LEASE_DURATION.saturating_sub(2 * self.write_latency));
         self.seen.as_ref().map_or(Moment::default(), |seen| seen.renewed_at + interval)
     }
 
@@ -304,19 +321,25 @@ impl Election {
                 self.write_latency = now.since(sent.at);
                 self.on_written(version, sent, now);
             }
-            Response::Conflict | Response::Failed(_) => {
-                if let Response::Failed(error) = response {
-                    self.error = Some(error);
-                    self.has_write_failed |= sent.lease.is_some();
-                }
-
-                // A lone conflict calls for a read at once: this agent may have lost the lease.
-                let is_repeated = sent.at.since(self.retry_at) < POLL_INTERVAL;
-                self.retry_at = if is_repeated || self.error.is_some() { sent.at + POLL_INTERVAL } else { now };
-                if sent.lease.is_some() {
-                    self.unconfirmed = Some(sent);
-                }
+            Response::Conflict => self.schedule_retry(sent, now),
+            Response::Failed(error) if sent.lease.is_some() => {
+                self.access.on_write_failed(error);
+                self.schedule_retry(sent, now);
             }
+            Response::Failed(error) => {
+                self.access.on_read_failed(error);
+                self.schedule_retry(sent, now);
+            }
+        }
+    }
+
+    fn schedule_retry(&mut self, sent: Sent, now: Moment) {
+        // A lone conflict calls for a read at once: this agent may have lost the lease.
+        let is_repeated = sent.at.since(self.retry_at) < POLL_INTERVAL;
+        self.retry_at = if is_repeated || self.error().is_some() { sent.at + POLL_INTERVAL } else { now };
+
+        if sent.lease.is_some() {
+            self.unconfirmed = Some(sent);
         }
     }
 
@@ -325,12 +348,12 @@ impl Election {
         let seen = Seen { version, lease, since: at, renewed_at: at, written_after: Some(at) };
         self.seen = Some(seen.following(self.seen.as_ref()));
         self.checked = Some((at, now));
-        (self.error, self.has_write_failed, self.unconfirmed) = (None, false, None);
+        self.unconfirmed = None;
+        self.access.on_written();
 
         if action == Action::Hold {
-            self.terms += u64::from(!self.is_writer);
-            self.is_writer = true;
-            self.has_renewed = true;
+            self.role.on_lease_held();
+            self.basis = Basis::Renewal;
         }
     }
 
@@ -343,7 +366,7 @@ impl Election {
         }
 
         let previous_check = self.checked.replace((sent.at, now));
-        self.has_read = true;
+        self.basis = Basis::Read;
         self.seen = match (found, self.seen.take()) {
             (None, _) => None,
             (Some((version, _)), Some(seen)) if seen.version == version => Some(seen),
@@ -364,12 +387,14 @@ impl Election {
                 Some(seen)
             }
         };
-        self.is_writer &= self.seen.as_ref().is_some_and(|seen| seen.is_held_by(self.node));
 
-        self.has_write_failed &= sent.action != Action::Wait && self.other_holder(now).is_none();
-        if !self.has_write_failed {
-            self.error = None;
+        let is_holder = self.seen.as_ref().is_some_and(|seen| seen.is_held_by(self.node));
+        if !is_holder {
+            self.role.step_down();
         }
+
+        let needs_write = sent.action != Action::Wait && self.other_holder(now).is_none();
+        self.access.on_read(needs_write);
     }
 }
 

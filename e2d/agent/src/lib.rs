@@ -1,4 +1,4 @@
-//! The decisions of `e2d agent`. No IO, clock or randomness.
+//! The decisions of `e2d agent`. No IO, clock or randomness, which the core's `clippy.toml` enforces here too.
 //!
 //! A driver, the daemon or the simulator, tells an [`Agent`] what it observes, and applies the [`Step`]s that it returns.
 //! Start reading at `plan.rs`.
@@ -7,6 +7,7 @@
 //! |---|---|
 //! | [`lease`] | which agent writes (S29) |
 //! | [`continuity`] | whether etcd continues an epoch's backups (S28) |
+//! | `rival` | when the agent of a copy must not write (S30) |
 //! | [`lineage`] | what the next epoch is |
 //! | `plan` | the next step |
 //! | `assess` | whether the backups are current (S25) |
@@ -26,10 +27,12 @@ pub mod lineage;
 mod plan;
 mod report;
 mod revisions;
+mod rival;
 mod state;
 
 pub use code::Code;
 pub use events::{DeltaEvent, EtcdPoll, HashRound, Outcome, Upload};
 pub use plan::{Assignments, EndCause, Step};
 pub use report::{Checkpoint, Problem, Report, Source};
-pub use state::{Agent, Rival, Settings};
+pub use rival::Rival;
+pub use state::{Agent, Settings};

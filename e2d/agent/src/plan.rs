@@ -159,8 +159,8 @@ impl Agent {
         {
             return Some(Step::EndSession { why, cancels_snapshot: self.is_taking_snapshot() });
         }
-        if self.rival != self.saved_rival {
-            return Some(Step::SaveRival(self.rival.clone()));
+        if !self.rival_guard.is_saved() {
+            return Some(Step::SaveRival(self.rival_guard.rival().cloned()));
         }
         if self.task.as_ref().is_some_and(|task| Some(task.connected_at) != self.connected_at()) {
             return Some(Step::CancelTask);
@@ -285,7 +285,7 @@ impl Agent {
         };
         match report.checkpoint {
             // Only the store's record of etcd's position can clear a rival.
-            _ if self.rival.is_some() => Some(Comparison::LastBackup),
+            _ if self.has_rival() => Some(Comparison::LastBackup),
             Some(reported) => (proved != Some(reported)).then_some(Comparison::Reported(reported)),
             None => proved.is_none().then_some(Comparison::LastBackup),
         }

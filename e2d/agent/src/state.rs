@@ -3,7 +3,8 @@
 use crate::continuity::{Comparison, Discontinuity, Knowledge, Verdict};
 use crate::lease::{Election, Holder};
 use crate::revisions::Revisions;
-use crate::{Checkpoint, HashRound, Problem, Report, Source};
+use crate::rival::{Rival, RivalGuard, Witness};
+use crate::{Checkpoint, HashRound, Problem, Report};
 use e2d_core::base::id::{ClusterId, Epoch, MemberId, NodeId, Nonce, Revision};
 use e2d_core::base::time::Moment;
 use e2d_core::decision::action::Kind;
@@ -16,7 +17,6 @@ use e2d_core::state::branches::Branch;
 use e2d_core::state::epoch_log::Position;
 use e2d_core::state::lineage::Lineage;
 use e2d_core::state::local_state::{Identity, SavedClusterState, State};
-use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -34,14 +34,6 @@ pub struct Settings {
     pub is_metered: bool,
     /// `--replace-epoch`.
     pub replaced_epoch: Option<Epoch>,
-}
-
-/// A writer that was seen backing up another history than this agent's etcd has. One of the two is a copy, so this agent
-/// writes nothing without consent. A driver keeps it across restarts.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Rival {
-    pub name: String,
-    pub epoch: Epoch,
 }
 
 pub struct Agent {
@@ -74,8 +66,7 @@ pub struct Agent {
     pub(crate) open_failure: Option<OpenFailure>,
     /// The claim of an epoch that must not be continued, whatever a comparison would find.
     pub(crate) known_break: Option<(Nonce, Discontinuity)>,
-    pub(crate) rival: Option<Rival>,
-    pub(crate) saved_rival: Option<Rival>,
+    pub(crate) rival_guard: RivalGuard,
 
     pub(crate) session: Option<Session>,
     pub(crate) is_pruning: bool,
@@ -109,15 +100,6 @@ pub(crate) struct Connection {
     /// No standby's comparison of this epoch starts before this time.
     pub(crate) compare_at: (Epoch, Moment),
     pub(crate) must_end: bool,
-}
-
-#[derive(Clone, Debug)]
-pub(crate) struct Witness {
-    pub(crate) writer: Rival,
-    pub(crate) source: Source,
-    pub(crate) seen_at: Moment,
-    /// The writer polled its etcd after this time.
-    pub(crate) polled_after: Moment,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -243,8 +225,7 @@ impl Agent {
             opening: None,
             open_failure: None,
             known_break: None,
-            saved_rival: rival.clone(),
-            rival,
+            rival_guard: RivalGuard::new(rival, settings.replaced_epoch),
             session: None,
             is_pruning: false,
             unfinished_snapshot: None,
@@ -315,9 +296,21 @@ impl Agent {
         matches!(self.verdict_on(self.epoch()), Some(Verdict::Proved(_)))
     }
 
-    /// Returns the rival, unless the operator has consented to replacing the store's current epoch.
+    pub(crate) fn has_rival(&self) -> bool {
+        self.rival_guard.rival().is_some()
+    }
+
     pub(crate) fn blocking_rival(&self) -> Option<&Rival> {
-        self.rival.as_ref().filter(|rival| self.settings.replaced_epoch != Some(rival.epoch.max(self.epoch())))
+        self.rival_guard.blocking_rival(self.epoch())
+    }
+
+    /// Returns a writer that has backed up another etcd during this connection.
+    pub(crate) fn witnessed_rival(&self) -> Option<&Rival> {
+        let connection = self.connection.as_ref()?;
+        let witness = connection.witness.as_ref()?;
+
+        let verdict = self.verdict_on(witness.writer.epoch);
+        witness.is_rival_of(connection.position, &connection.revisions, verdict).then_some(&witness.writer)
     }
 
     /// Returns how far the current epoch's backups reached at the last listing.

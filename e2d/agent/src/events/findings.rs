@@ -1,6 +1,7 @@
 //! Draws the conclusions from a comparison of etcd with the backups, and from the start of an epoch or a branch.
 
 use crate::continuity::{Compared, Comparison, Discontinuity, Finding, Knowledge, StoredEpoch, Verdict};
+use crate::rival::MatchingBackup;
 use crate::state::{Agent, OpenFailure, Opening, Start, Suspect, Task, Work};
 use crate::{Checkpoint, Code, Problem};
 use e2d_core::base::id::Revision;
@@ -76,17 +77,15 @@ impl Agent {
         self.learn(task, compared.stored.as_ref(), Verdict::Proved(checkpoint));
         let Some(connection) = &mut self.connection else { return };
         self.suspect.take_if(|suspect| suspect.member == connection.member);
-        if self.rival.is_none() {
+        if self.rival_guard.rival().is_none() {
             connection.fruitless_comparisons = 0;
         }
 
-        // A restored copy has the same keys until either etcd is written to.
         let Some(stored) = &compared.stored else { return };
         let is_recent = Some(checkpoint.revision) >= connection.revisions.first();
-        let is_later_epoch = self.rival.as_ref().is_some_and(|rival| rival.epoch < stored.lineage.epoch);
-        if (is_recent || is_later_epoch) && self.may_follow(stored) && self.rival_evidence().is_none() {
-            self.rival = None;
-        } else if self.rival.is_some() {
+        let is_same_etcd = self.may_follow(stored) && self.witnessed_rival().is_none();
+        self.rival_guard.on_matching_backup(MatchingBackup { epoch: stored.lineage.epoch, is_recent, is_same_etcd });
+        if self.has_rival() {
             self.postpone_comparison(task);
         }
 
@@ -119,7 +118,7 @@ impl Agent {
             return Some(self.fail_to_open(problem));
         }
 
-        let continues_previous = is_gap && self.rival.is_none();
+        let continues_previous = is_gap && !self.has_rival();
         let comparison = Box::new(backup_comparison(compared, observe::Finding::Empty));
         self.opening = Some((term, Opening::NewEpoch { why, continues_previous, comparison }));
         None

@@ -2,9 +2,9 @@
 
 use super::Step;
 use crate::assess::LIVE_POLLS;
-use crate::continuity::Verdict;
 use crate::lease::LEASE_DURATION;
-use crate::state::{Agent, Opening, Session, Start, Task, UnfinishedSnapshot, Witness, Work};
+use crate::rival::Witness;
+use crate::state::{Agent, Opening, Session, Start, Task, UnfinishedSnapshot, Work};
 use crate::{HashRound, Report, Rival};
 use e2d_core::decision::action::Kind;
 use e2d_core::observe::AgentRole;
@@ -15,8 +15,8 @@ use std::time::Duration;
 impl Agent {
     pub(super) fn refresh(&mut self) {
         self.follow_writer();
-        if let Some(rival) = self.rival_evidence() {
-            self.rival = Some(rival.clone());
+        if let Some(rival) = self.witnessed_rival().cloned() {
+            self.rival_guard.on_rival_seen(rival);
         }
         self.election.step_down_unless(self.wants_lease());
 
@@ -55,19 +55,6 @@ impl Agent {
         }
     }
 
-    /// Returns a writer that has backed up another etcd while this agent's etcd was running.
-    pub(crate) fn rival_evidence(&self) -> Option<&Rival> {
-        let connection = self.connection.as_ref()?;
-        let Witness { writer, source, seen_at, polled_after } = connection.witness.as_ref()?;
-
-        let is_elsewhere =
-            connection.position.is_some_and(|own| own.at > *seen_at && !own.value.may_follow(source.position));
-        let is_writer_behind = connection.revisions.before(*polled_after) > Some(source.position.revision);
-        let has_other_keys =
-            matches!(self.verdict_on(writer.epoch), Some(Verdict::Broken(why)) if why.is_other_history());
-        (is_elsewhere || is_writer_behind || has_other_keys).then_some(writer)
-    }
-
     fn track_backlog(&mut self) {
         let (now, epoch) = (self.world.now, self.epoch());
         let confirmed = self.confirmed_revision();
@@ -99,7 +86,7 @@ impl Agent {
                 }
                 self.forget_etcd();
             }
-            Step::SaveRival(rival) => self.saved_rival.clone_from(rival),
+            Step::SaveRival(_) => self.rival_guard.on_saved(),
             Step::Compare(comparison) => self.start_task(Work::Compare(*comparison)),
             Step::BeginEpoch(_) => {
                 if let Some((_, Opening::NewEpoch { comparison, .. })) = self.opening.take() {
@@ -148,7 +135,9 @@ impl Agent {
             running: BTreeSet::new(),
             can_drill: false,
         });
-        (self.open_failure, self.known_break, self.rival) = (None, None, None);
+        self.open_failure = None;
+        self.known_break = None;
+        self.rival_guard.on_session_started();
 
         // Another agent may have written since this one did, and the failures were those of another session.
         self.follow_epoch(Some(lineage));
