@@ -143,7 +143,7 @@ impl Process {
 
     /// Sets the time in the process's `World` from simulated time.
     pub fn set_time(&mut self, now: Moment) {
-        self.world.now = self.local_time(now);
+        self.world.set_time(self.local_time(now));
     }
 }
 

@@ -20,6 +20,8 @@ pub(crate) struct Extension {
     pub(crate) branching: Option<Branching>,
     /// Whether the store has forked, and has lost its branch record.
     pub(crate) lacks_branch_record: bool,
+    /// When this process last went on after it had been frozen or starved.
+    pub(crate) resumed_at: Option<Moment>,
     /// When e2d was asked to shut down.
     pub(crate) stopping_since: Option<Moment>,
     /// The highest revision in any of a cluster's backups at the last poll, whether or not it can be restored.

@@ -23,8 +23,18 @@ const MAX_ADDED_LEARNERS: usize = 16;
 const STARTED_UPTIME: Duration = Duration::from_secs(30);
 /// How long etcd must run before its earlier crashes are cleared. Damage may only show at a periodic check.
 const STABLE_UPTIME: Duration = Duration::from_mins(10);
+/// A driver sets the time at least once a second, so a longer step means that the process did not run.
+const MAX_TIME_STEP: Duration = Duration::from_secs(2);
 
 impl World {
+    /// Sets the time, and notices if the process was frozen since the last call.
+    pub fn set_time(&mut self, now: Moment) {
+        if now.since(self.now) > MAX_TIME_STEP {
+            self.extension_mut().resumed_at = Some(now);
+        }
+        self.now = now;
+    }
+
     /// Records a peer's address and liveness as reported by gossip. `heard_at` is when the last packet arrived directly
     /// from the peer.
     pub fn observe_peer(

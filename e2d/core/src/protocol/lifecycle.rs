@@ -17,6 +17,8 @@ use std::time::Duration;
 
 /// How long a termination notice takes to reach the other nodes, including their own polling of IMDS.
 const ANNOUNCE_DELAY: Duration = Duration::from_secs(2);
+/// How long gossip takes to notice the peers that failed while this process was frozen.
+const RESUME_DELAY: Duration = Duration::from_secs(5);
 /// How long termination waits for the first snapshot of an epoch.
 const FIRST_SNAPSHOT_TIMEOUT: Duration = Duration::from_mins(10);
 /// How long termination waits for another member's replacement to boot.
@@ -40,7 +42,7 @@ pub enum Readiness {
 pub enum Delay {
     /// Deltas cannot be stored before the epoch has a snapshot.
     FirstSnapshot,
-    /// The other nodes may not have learned of this node's termination notice yet.
+    /// Gossip may not have spread this node's termination notice yet, or told this node about the others.
     Announcing,
     /// Another terminating member leaves first.
     Turn(NodeId),
@@ -155,7 +157,8 @@ pub fn delay(world: &World) -> Option<Delay> {
     // Give gossip time to spread the termination notices, also to and from a voter that has just reconnected.
     let has_just_changed =
         world.live_peers().any(|(node, peer)| is_voter(node) && world.now.since(peer.steady_since) < ANNOUNCE_DELAY);
-    if elapsed < ANNOUNCE_DELAY || has_just_changed {
+    let has_just_resumed = world.extension().resumed_at.is_some_and(|at| world.now.since(at) < RESUME_DELAY);
+    if elapsed < ANNOUNCE_DELAY || has_just_changed || has_just_resumed {
         return Some(Delay::Announcing);
     }
 

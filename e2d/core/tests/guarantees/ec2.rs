@@ -190,6 +190,22 @@ fn a_terminating_voter_keeps_quorum_unless_the_group_scales_to_zero() {
 }
 
 #[test]
+fn a_terminating_voter_that_was_frozen_waits_for_news_of_the_others() {
+    let live = live_lineage(3);
+    let mut world = leader(&live);
+    world.terminating = Some(Seen { value: MINUTE * 10, at: ago(5) });
+    see_store(&mut world, Some(&live), vec![snapshot(&live, 70, node(1), true)]);
+    add_departing_peer(&mut world, 2, Departure::Staying);
+    add_departing_peer(&mut world, 3, Departure::Staying);
+    assert_ne!(lifecycle::delay(&world), Some(Delay::Announcing));
+
+    let now = std::mem::replace(&mut world.now, ago(30));
+    world.set_time(now);
+
+    assert_eq!(lifecycle::delay(&world), Some(Delay::Announcing));
+}
+
+#[test]
 fn terminating_members_stop_one_at_a_time_if_a_voter_remains() {
     let mut world = backed_up_leader();
     let after = |world: &World, seconds| {

@@ -196,7 +196,7 @@ impl Reconciler {
                 TICK
             };
             let event = tokio::time::timeout(tick, inbox.recv()).await;
-            self.world.now = self.context.now();
+            self.world.set_time(self.context.now());
             match event {
                 Ok(Some(event)) => self.on_event(event).await,
                 Ok(None) => return LoopExit::Stopped,
@@ -244,7 +244,7 @@ impl Reconciler {
             }
 
             // The steps above may have blocked.
-            self.world.now = self.context.now();
+            self.world.set_time(self.context.now());
             if let Some(refusal) = self.reconcile().await {
                 self.gossip.leave().await;
                 return LoopExit::Refused(RefusedRunError(refusal));

@@ -64,7 +64,7 @@ impl Reconciler {
             if let Ok(is_done) = tokio::time::timeout(IDLE_TICK, &mut backup).await {
                 return is_done;
             }
-            self.world.now = self.context.now();
+            self.world.set_time(self.context.now());
             self.ping_watchdog();
         }
     }
@@ -84,7 +84,7 @@ impl Reconciler {
                 return LoopExit::Reexec;
             }
 
-            self.world.now = self.context.now();
+            self.world.set_time(self.context.now());
             self.ping_watchdog();
             self.publish(&Report { lines: vec![] });
 
@@ -141,7 +141,7 @@ impl Reconciler {
             return;
         }
 
-        self.world.now = self.context.now();
+        self.world.set_time(self.context.now());
         self.ping_watchdog();
         let local = if has_backed_up { disk::read_revision(&self.context).await } else { None };
         replica.flush(node, local).await;
