@@ -60,8 +60,17 @@ fn last_written(world: &World, lineage: &Lineage) -> Option<Revision> {
 /// Returns a snapshot that is newer than all verified ones and should be verified before the restore. Returns `None`
 /// after repeated verification failures.
 pub(crate) fn unverified(world: &World, lineage: &Lineage) -> Option<SnapshotId> {
-    let has_failed = world.failures.get(&Kind::ReadBack).is_some_and(|failure| failure.count >= VERIFY_ATTEMPTS);
-    newest(world, lineage)?.unverified.filter(|_| !has_failed)
+    newest(world, lineage)?.unverified.filter(|_| can_verify(world))
+}
+
+/// Returns the snapshot of a restore point if it is not verified. Returns `None` after repeated verification failures.
+pub(crate) fn unverified_source(world: &World, source: Source) -> Option<SnapshotId> {
+    let snapshot = world.store_view()?.archives.iter().find(|snapshot| snapshot.id == source.archive)?;
+    (!snapshot.verified && can_verify(world)).then_some(snapshot.id)
+}
+
+fn can_verify(world: &World) -> bool {
+    world.failures.get(&Kind::ReadBack).is_none_or(|failure| failure.count < VERIFY_ATTEMPTS)
 }
 
 /// Returns the revision bump: enough to pass every known revision, plus the configured bump for each epoch since the

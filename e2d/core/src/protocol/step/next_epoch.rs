@@ -46,10 +46,12 @@ pub(crate) fn claim(
         return Verdict::Wait(Reason::AnothersTurn(initial_members[0].node));
     }
 
-    // Unless a specific backup was requested, first verify any newer snapshot, which may then become the source.
-    if restore_point::requested(lineage).is_none()
-        && let Some(snapshot) = restore_point::unverified(world, lineage)
-    {
+    // First verify the requested snapshot, or else any newer one, which may then become the source.
+    let unverified = match restore_point::requested(lineage) {
+        Some(_) => restore_point::unverified_source(world, source),
+        None => restore_point::unverified(world, lineage),
+    };
+    if let Some(snapshot) = unverified {
         return Verdict::Act(Action::ReadBack { archive: snapshot });
     }
 
