@@ -3,7 +3,7 @@
 use crate::base::id::{LineageId, NodeId};
 use crate::base::quorum;
 use crate::decision::safety::{self, address};
-use crate::observe::{World, parse_node_suffix};
+use crate::observe::{DataDir, World, parse_node_suffix};
 use crate::state::lineage::{LineageState, StoredMember};
 use crate::state::local_state::{Membership, Phase};
 use crate::state::node_state::Invitation;
@@ -53,7 +53,10 @@ pub fn known_voters(world: &World, membership: &Membership) -> KnownVoters {
         return KnownVoters { nodes: vec![], voters, needed: quorum::majority(voters) };
     }
 
-    let listed_voters: Vec<&StoredMember> = members.iter().filter(|member| !member.learner).collect();
+    // Either list may precede a promotion that the local raft log has committed.
+    let is_promoted = |member: &StoredMember| matches!(&world.data, Some(DataDir::Member(data)) if data.electors.contains(&member.member));
+    let listed_voters: Vec<&StoredMember> =
+        members.iter().filter(|member| !member.learner || is_promoted(member)).collect();
     let voters = listed_voters.len().max(1) + usize::from(is_joining);
 
     // Members without e2d cannot answer, and must not block an adoption.
