@@ -53,7 +53,7 @@ fn begin_branch(world: &World, membership: &Membership, comparison: &Seen<Backup
     let new = branches::next_branch(world, membership, &comparison.value, snapshots.map(|listed| listed.revision));
 
     // A process that has lost its branch is either the original or the copy, whatever the other one has written.
-    let displaces_backups = new.branch.is_fork() || branches::own(world).is_some();
+    let displaces_backups = new.branch.is_fork() || branches::has_lost_to_writer(world, &comparison.value.record);
     if displaces_backups {
         if copies::is_outranked(world) {
             return Err(other_history_is_live(world));

@@ -50,6 +50,16 @@ pub(crate) fn is_live(world: &World) -> bool {
     own(world).is_some_and(|own| live(world).is_none_or(|live| live.id <= own))
 }
 
+/// Returns whether this process has lost its branch to one that may have a running writer, such as a copy's.
+///
+/// A member that stops before it has learned its cluster's branch begins another for its last writes. Nobody goes on
+/// writing to that one, so whoever continues it displaces no cluster.
+pub(crate) fn has_lost_to_writer(world: &World, record: &StoredBranches) -> bool {
+    let (Some(own), Some(live)) = (own(world), live_in(world, record)) else { return false };
+    let mut later = record.branches.all().iter().filter(|branch| branch.id > own && branch.epoch == live.epoch);
+    later.any(|branch| branch.is_fork() || !branch.is_final)
+}
+
 /// Returns the epoch whose backups this node has to compare with etcd before it writes them.
 pub(crate) fn duty(world: &World) -> Option<Membership> {
     state(world)?;
@@ -221,7 +231,8 @@ pub(crate) fn next_branch(
 
     let id = next_id(record, own(world).max(*highest_branch));
     let Membership { epoch, cluster, .. } = *membership;
-    let mut branch = Branch { id, epoch, cluster, parent, from, origin, reached, began_at: 0, is_deleted: false };
+    let mut branch =
+        Branch { id, epoch, cluster, parent, from, origin, reached, began_at: 0, is_final: false, is_deleted: false };
     let mut branches = record.branches.clone();
 
     // The backups of an older release need a branch too, so that an operator can select them.
@@ -265,6 +276,7 @@ pub fn continuation(lineage: &Lineage, comparison: &BackupComparison) -> NewBran
         origin: Origin::Continued,
         reached: Revision(0),
         began_at: 0,
+        is_final: false,
         is_deleted: false,
     };
     NewBranch { branch, record: record.branches.clone(), replaces: record.version.clone() }
@@ -286,6 +298,7 @@ pub fn revival(record: &StoredBranches, revived: BranchId) -> Option<NewBranch> 
         from: Revision(i64::MAX),
         origin: Origin::Reclaimed,
         reached: Revision(0),
+        is_final: false,
         ..*record.branches.find(revived)?
     };
     Some(NewBranch { branch, record: record.branches.clone(), replaces: record.version.clone() })
@@ -313,7 +326,8 @@ pub enum FinalBranch {
 pub fn known_final_branch(world: &World, record: &StoredBranches) -> Option<FinalBranch> {
     let (live, own) = (live_in(world, record).map(|live| live.id), own(world));
     let is_superseded = own.is_some() && live > own;
-    if is_superseded && !copies::is_original(world) {
+    let may_be_copy = has_lost_to_writer(world, record) && !copies::is_original(world);
+    if may_be_copy || (is_superseded && copies::is_outranked(world)) {
         return Some(FinalBranch::OtherHistory);
     }
 
@@ -344,10 +358,12 @@ pub fn final_branch(world: &World, membership: &Membership, comparison: &BackupC
     match new.branch.origin {
         Origin::Diverged if is_behind => FinalBranch::Existing(live),
         Origin::Diverged => FinalBranch::OtherHistory,
+        Origin::Reclaimed if !copies::is_original(world) => FinalBranch::OtherHistory,
         Origin::Continued if live.is_none() || live == own(world) || has_nothing_to_add => FinalBranch::Existing(live),
         Origin::Continued | Origin::Reclaimed => {
             // Another stopping member may begin a branch before this one's delta has arrived.
             new.branch.reached = comparison.etcd;
+            new.branch.is_final = true;
             FinalBranch::New(Box::new(new))
         }
     }

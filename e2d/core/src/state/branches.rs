@@ -76,6 +76,9 @@ pub struct Branch {
     pub reached: Revision,
     /// In Unix seconds, by the writer's clock.
     pub began_at: i64,
+    /// Whether a stopping member has begun this branch for its last writes, so that it has no running writer.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_final: bool,
     /// Whether an operator has deleted the backups that only this branch's history had.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_deleted: bool,
@@ -325,6 +328,7 @@ mod tests {
                 origin,
                 reached: Revision(from),
                 began_at: 0,
+                is_final: false,
                 is_deleted: false,
             };
             record = record.with_branch(branch, Nonce(number.into()));

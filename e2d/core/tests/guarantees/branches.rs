@@ -6,6 +6,7 @@ use e2d_core::decision::action::Action;
 use e2d_core::decision::step::{NewBranch, Step, Wait};
 use e2d_core::observe::{BackupComparison, EpochEnd, Finding, LivenessRecord, Proof, StoredBranches, World};
 use e2d_core::plan::{deltas, schedule};
+use e2d_core::protocol::branches::FinalBranch;
 use e2d_core::protocol::{branches, liveness};
 use e2d_core::state::branches::{BranchId, Branches, Origin};
 use e2d_core::state::lineage::{FORKED_FORMAT, Lineage};
@@ -110,6 +111,25 @@ fn a_later_branch_is_skipped_and_counts_as_a_fork_only_if_it_has_other_keys() {
 
         let branch = new_branch(&world).branch;
         assert_eq!((branch.origin, branch.parent), (origin, Some(own.id)), "{finding:?}");
+    }
+}
+
+#[test]
+fn only_the_branch_of_a_stopped_member_is_continued_without_the_copy_check() {
+    let own = new_branch(&compared(&live_lineage(1), Finding::Equal(Revision(70)))).branch;
+
+    for is_final in [false, true] {
+        let mut later = own;
+        (later.id, later.parent, later.is_final) = (own.id.next(), Some(own.id), is_final);
+        let record = Branches::default().with_branch(own, Nonce(1)).with_branch(later, Nonce(2));
+        let record = StoredBranches::new(record, None);
+
+        let mut world = writing();
+        let stopped = branches::known_final_branch(&world, &record);
+        world.on_backups_compared(BackupComparison::new(record, Finding::Equal(Revision(75)), ETCD, None), world.now);
+
+        assert_eq!(matches!(schedule(&world).step, Some(Step::BeginBranch(_))), is_final);
+        assert_eq!(stopped == Some(FinalBranch::OtherHistory), !is_final);
     }
 }
 
