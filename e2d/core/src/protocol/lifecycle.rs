@@ -194,19 +194,25 @@ fn enough_voters_remain(world: &World, has_successor: bool) -> bool {
 
 /// Returns whether a voter that stays could regain quorum with this node, while this node's etcd does not serve.
 ///
-/// Either the stored member list or the last one that etcd reported may be outdated, so both are checked.
+/// Either the stored member list or the last one that etcd reported may be outdated, so both are checked. Both may
+/// also precede the promotion of a learner, which need not have heard of it.
 fn is_needed_for_quorum(world: &World) -> bool {
     let stored = world.lineage().map(|lineage| lineage.members.as_slice()).unwrap_or_default();
-    let is_needed = |members: &[StoredMember]| {
-        let (own, others): (Vec<_>, Vec<_>) =
-            members.iter().filter(|member| !member.learner).partition(|member| member.node == world.node());
+    let has_quorum = world.peer_states().any(|(_, peer_state)| peer_state.serves_clients());
+
+    let is_needed = |members: &[StoredMember], counts_learners: bool| {
+        let voters = members.iter().filter(|member| !member.learner || counts_learners);
+        let (own, others): (Vec<_>, Vec<_>) = voters.partition(|member| member.node == world.node());
         let departures = || others.iter().map(|member| departure(world, member));
         let remaining = departures().filter(|departure| *departure != Departure::Stopping).count();
         !own.is_empty()
             && departures().any(|departure| departure == Departure::Staying)
             && quorum::reached(remaining + 1, others.len() + 1)
     };
-    !world.serves() && (is_needed(stored) || is_needed(world.recall.last_members()))
+
+    // A cluster that has quorum keeps the lists current.
+    let is_needed_by = |members| is_needed(members, false) || (!has_quorum && is_needed(members, true));
+    !world.serves() && (is_needed_by(stored) || is_needed_by(world.recall.last_members()))
 }
 
 /// An adopted cluster has no stored member list until it has quorum. Its members cannot tell which voters stay, so they
