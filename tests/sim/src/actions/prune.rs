@@ -30,6 +30,9 @@ pub(super) fn prune(sim: &mut Sim, h: usize) -> Outcome {
     // In one of five runs, the clock is wrong by up to three years.
     let skew_secs = if sim.rng.random_bool(0.2) { sim.rng.random_range(-100_000_000..100_000_000) } else { 0 };
     let before = sim.stores[s].snapshots.len();
+    let damaged = sim.stores[s].snapshots.iter().filter(|snapshot| snapshot.damaged);
+    let damaged: Vec<_> = damaged.map(|snapshot| snapshot.seen.id).collect();
+
     if sim.setup.mutant == Some(Mutant::PruneByAgeOnly) {
         crate::mutants::effects::prune_by_age(&mut sim.stores[s], listed_at);
     } else {
@@ -37,6 +40,6 @@ pub(super) fn prune(sim: &mut Sim, h: usize) -> Outcome {
     }
     let deleted = before - sim.stores[s].snapshots.len();
     sim.note(|| format!("host{h} prunes {deleted} of {before} snapshots"));
-    invariants::safe_retention::on_prune(sim, s);
+    invariants::safe_retention::on_prune(sim, s, &damaged);
     Outcome::Ok
 }
