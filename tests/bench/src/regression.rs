@@ -9,13 +9,14 @@ use crate::supervised::{Store, Supervised};
 use crate::wait::{run_command, sleep, until};
 use anyhow::{Context, Result, ensure};
 use std::process::Command;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 const RUNS: usize = 7;
 const MEGABYTES: u64 = 256;
 /// The largest acceptable ratio of the medians.
 const GOAL: f64 = 1.05;
 const EXPORT_GOAL: f64 = 1.25;
+const DISCONNECT_TIME: Duration = Duration::from_millis(50);
 const STEPS: [&str; 3] = ["snapshot", "graceful shutdown", "restore on new machines"];
 
 pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
@@ -116,7 +117,10 @@ async fn run_once<'a>(cluster: &mut Supervised<'a>, binaries: &'a Binaries, data
     let (snapshot, _) = snapshot.await?;
     sleep(SETTLE_TIME).await?;
     member::put(&client, key.to_owned(), vec![]).await?;
+
+    // etcd waits 5 s for a client that does not answer, and this one cannot while the shutdown blocks its runtime.
     drop(client);
+    sleep(DISCONNECT_TIME).await?;
 
     let start = Instant::now();
     cluster.stop_all()?;
