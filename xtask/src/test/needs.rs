@@ -171,7 +171,11 @@ const NEEDS: &[(Need, &[Tests])] = &[
     (Need::Part(Part::Traefik), &[WORKLOADS, SERVING]),
     (
         Need::Part(Part::ReleasedE2d),
-        &[AGENT_RELEASES, ("e2d-tests-etcd::netns", "status_page::|previous_release|previous_e2d_release")],
+        &[
+            AGENT_RELEASES,
+            ("e2d::process", "an_older_release"),
+            ("e2d-tests-etcd::netns", "status_page::|previous_release|previous_e2d_release"),
+        ],
     ),
     (Need::Part(Part::ReleasedPackages), &[("e2d-tests-kube::", "released_packages_upgrade"), AGENT_RELEASES]),
     (
