@@ -187,7 +187,8 @@ mod slow {
 
         let replica = cluster.path("replica");
         fs_err::create_dir(&replica)?;
-        let copy = ["snapshot", "copy", "--to", &format!("file://{replica}/")];
+        let store = format!("file://{}/", cluster.path("store"));
+        let copy = ["snapshot", "copy", "--snapshot-url", &store, "--to", &format!("file://{replica}/")];
         cluster.assert_fails(0, 1, &copy, &["BranchRecordMissing"])?;
 
         cluster.start_all()?;
