@@ -2,10 +2,8 @@
 //!
 //! The messages in `proto/admin.proto` are the only external view of a node. The CLI renders them as text or JSON.
 
-mod agent_keys;
 mod client;
 mod decisions;
-mod drills;
 mod keys;
 mod proofs;
 mod relay;
@@ -17,17 +15,17 @@ mod session;
 pub(crate) mod tcp;
 mod upgrade;
 
-pub(crate) use agent_keys::AgentKeys;
-pub(crate) use client::connect_keys;
 pub use client::{AdminCallError, connect, connect_without_call_timeout};
-pub(crate) use drills::fetch_hash;
+pub(crate) use client::{connect_endpoint, connect_keys};
+pub(crate) use keys::LentConnection;
 pub(crate) use proofs::fetch_proof;
 pub(crate) use relay::Responder;
 pub use relay::Target;
 pub use revision::RevisionProbe;
+pub(crate) use server::{Additions, serve_with};
 pub use server::{ServeError, serve};
-pub(crate) use server::{serve_agent, serve_node};
 pub use service::{AdminService, reason};
+pub(crate) use service::{Caller, with_reason};
 pub use session::GossipSession;
 
 #[doc(hidden)]

@@ -3,6 +3,7 @@
 //! [`e2d_agent`] makes every decision, and `driver` applies its steps. `observe` keeps one connection to etcd. `opening`
 //! compares etcd with the backups, and begins epochs. A `session` runs the engine's tasks while this agent writes.
 
+pub(crate) mod api;
 mod continuity;
 mod driver;
 mod event;
@@ -12,7 +13,7 @@ mod opening;
 mod saved;
 mod session;
 
-use crate::admin::{self, AdminService, AgentKeys, GossipSession, RevisionProbe};
+use crate::admin::{self, AdminService, GossipSession, RevisionProbe};
 use crate::agent_store::{self, DATA_DIR_MARKER, Standing};
 use crate::code::Code;
 use crate::config::AgentConfig;
@@ -166,9 +167,10 @@ async fn listen(context: &Context, service: AdminService) -> Result<(), Failure>
         tokio::spawn(http::serve(listener, None, ServerState { published: service.picture.clone(), endpoints }));
     }
 
-    let keys = AgentKeys { connection: context.connection.subscribe(), allow_writes: config.allow_writes };
-    let socket =
-        admin::serve_agent(&config.site.socket(), service, keys, context.proof.subscribe()).await.map_err(|error| {
+    let additions = api::additions(context.connection.subscribe(), config.allow_writes);
+    let socket = admin::serve_with(&config.site.socket(), service, context.proof.subscribe(), additions)
+        .await
+        .map_err(|error| {
             Failure::with_hint(Exit::TryAgain, error, "check whether another e2d is using this data directory")
                 .reason(Code::ListenFailed)
         })?;

@@ -8,14 +8,17 @@ mod fence;
 pub(crate) mod lease;
 pub(crate) mod scope;
 
-pub(crate) use epoch::{Opened, infer_lineage, open};
+pub(crate) use epoch::{Opened, open};
 pub(crate) use error::AgentStoreError;
 pub(crate) use fence::{Standing, fence};
 
 use crate::config::SiteConfig;
 use camino::Utf8Path;
+use e2d_agent::lineage::{claim, first_epoch};
+use e2d_backup::catalogue::Contents;
 use e2d_backup::lineage;
 use e2d_backup::store::{InvalidKeyError, Key, Object, Prefix, Store, StoreError};
+use e2d_core::base::id::Nonce;
 use e2d_core::state::lineage::Lineage;
 use std::time::Duration;
 
@@ -51,6 +54,17 @@ pub(crate) async fn has_lease(store: &dyn Store) -> Result<bool, StoreError> {
         Err(error) if error.is_object_specific() => Ok(false),
         Err(error) => Err(error),
     }
+}
+
+/// Rebuilds an agent's lost lineage object from its snapshots. Returns `None` unless they are all of one lineage.
+pub(crate) fn infer_lineage(contents: &Contents) -> Option<Lineage> {
+    let newest = &contents.archives.last()?.archive.manifest;
+    if contents.archives.iter().any(|listed| listed.archive.manifest.lineage != newest.lineage) {
+        return None;
+    }
+
+    let claim = claim(Nonce(rand::random()), newest.cluster_id, newest.node_id, "inferred from the snapshots");
+    Some(Lineage { epoch: newest.epoch, ..first_epoch(newest.lineage, claim) })
 }
 
 async fn read_lease(store: &dyn Store) -> Result<Option<Object>, StoreError> {

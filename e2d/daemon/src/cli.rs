@@ -77,11 +77,11 @@ pub use why::WhyArgs;
 pub use e2d_terminal::{exit, output};
 
 use crate::config::keys::VERBOSE;
-use crate::config::{DraftConfig, InvalidConfigError, RawConfig, Warning};
+use crate::config::{DraftConfig, RawConfig, Warning};
 use clap::{Parser, Subcommand};
 use e2d_terminal::conventions::{Flags as _, Layout as _};
 use e2d_terminal::habits::explain;
-use exit::{ErrorReport, Exit, Failure};
+use exit::Failure;
 use root::Root;
 use std::ffi::OsString;
 use std::sync::Once;
@@ -208,22 +208,6 @@ fn print_warnings(given: &RawConfig) {
             output::note(&format!("warning: {}: {message}; {hint}", crate::status::code::Code::ConfigWarning));
         }
     });
-}
-
-/// Reports every configuration problem. The failure is retryable only if all of them are.
-impl From<InvalidConfigError> for Failure {
-    fn from(refused: InvalidConfigError) -> Self {
-        let (exit, code) = if refused.is_transient() {
-            (Exit::TryAgain, code::Code::HostAddressUnknown)
-        } else {
-            (Exit::BadConfiguration, code::Code::ConfigInvalid)
-        };
-        let complaints = refused.problems.into_iter().map(|problem| {
-            let hint = Some(problem.hint());
-            ErrorReport { error: Box::new(problem), hint }
-        });
-        Self::Other { exit, complaints: complaints.collect() }.reason(code)
-    }
 }
 
 #[cfg(test)]

@@ -84,6 +84,8 @@ pub(crate) enum Code {
     BootstrapBlocked,
     RestoreFromIgnored,
     WritesNotBackedUp,
+    ConfigInvalid,
+    HostAddressUnknown,
 }
 
 impl fmt::Display for Code {

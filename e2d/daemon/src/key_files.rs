@@ -8,7 +8,6 @@ pub(crate) mod peers;
 use crate::code::Code;
 use crate::config::{GossipKeys, KeyPair, Keys, Network, keys};
 use crate::proto::Certificate;
-use crate::status::certificates::renew_command;
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_etcd::client::TlsSettings;
 use e2d_gossip::{Keyring, MasterSecret};
@@ -22,6 +21,7 @@ use e2d_support::error::chain;
 use jiff::Timestamp;
 use rustls::pki_types::ServerName;
 use rustls::time_provider::DefaultTimeProvider;
+use std::collections::BTreeSet;
 use std::error::Error;
 use std::net::IpAddr;
 use std::os::unix::fs::MetadataExt as _;
@@ -290,4 +290,13 @@ fn secret_keyring(sources: &GossipKeys) -> Result<Keyring, Box<dyn Error + Send 
     let master = |secret: &GossipSecret| MasterSecret::new(Zeroizing::new(secret.expose().to_vec()));
     let former = secrets.former.as_ref().map(master).transpose()?;
     Ok(Keyring::new(&master(&secrets.current)?, former.as_ref())?)
+}
+
+/// Returns the `e2d pki renew` command for the directories of these certificate and CA files.
+pub(crate) fn renew_command<'a>(files: impl IntoIterator<Item = &'a Utf8Path>) -> String {
+    let directories: BTreeSet<&Utf8Path> = files.into_iter().filter_map(Utf8Path::parent).collect();
+    directories.iter().fold("e2d pki renew".to_owned(), |command, directory| {
+        let directory = if directory.as_str().is_empty() { "." } else { directory.as_str() };
+        format!("{command} {}", shlex::try_quote(directory).unwrap_or_default())
+    })
 }

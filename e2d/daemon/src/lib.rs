@@ -7,9 +7,9 @@
 //! |---|---|
 //! | `code`, [`proto`], `journal` | reason codes, the admin API's messages, the decision log |
 //! | [`config`], `dns` | settings; members' names |
-//! | `disk`, `store`, `agent_store`, `auth`, `ec2`, `legacy_backup` | the data directory, the backup store, etcd credentials, EC2, Go e2d's backups |
+//! | `disk`, `store`, `agent_store`, `auth`, `ec2`, `legacy_backup`, `key_files` | the data directory, the backup store, certificates, etcd credentials, EC2, Go e2d's backups |
 //! | `restore`, `drill` | restores a backup into a directory; tests that a backup restores |
-//! | `degraded`, [`metrics`], `status`, `key_files` | what a node reports about itself; its certificates and gossip keys |
+//! | `degraded`, [`metrics`], `status` | what a node reports about itself |
 //! | `restore_from` | importing another cluster's backups |
 //! | `source` | the agent's connection to etcd |
 //! | [`http`], [`admin`] | the health and metrics endpoints; the gRPC API |

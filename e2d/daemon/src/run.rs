@@ -223,12 +223,17 @@ async fn listen(context: &Context, service: admin::AdminService) -> Result<Vec<J
     };
     let acceptor =
         |http2: bool| context.certificates.as_ref().map(|all| all.acceptor(http2)).transpose().map_err(invalid);
-    let socket = admin::serve_node(&context.config.site.socket(), service.clone(), context.proof.subscribe())
-        .await
-        .map_err(|error| {
-            Failure::with_hint(Exit::TryAgain, error, "check whether another e2d is using this data directory")
-                .reason(Code::ListenFailed)
-        })?;
+    let socket = admin::serve_with(
+        &context.config.site.socket(),
+        service.clone(),
+        context.proof.subscribe(),
+        admin::Additions::default(),
+    )
+    .await
+    .map_err(|error| {
+        Failure::with_hint(Exit::TryAgain, error, "check whether another e2d is using this data directory")
+            .reason(Code::ListenFailed)
+    })?;
 
     let metrics = http::listen(network.metrics()).await.map_err(|error| listen_failed(error, "--metrics-addr"))?;
     let tls = acceptor(false)?.filter(|_| network.metrics_transport() == MetricsTransport::MutualTls);

@@ -44,7 +44,7 @@ pub(crate) async fn connect_keys(socket: &Utf8Path) -> Result<KeysClient<Channel
         .max_decoding_message_size(super::keys::MAX_MESSAGE_BYTES))
 }
 
-pub(super) async fn connect_endpoint(socket: &Utf8Path, endpoint: Endpoint) -> Result<Channel, AdminCallError> {
+pub(crate) async fn connect_endpoint(socket: &Utf8Path, endpoint: Endpoint) -> Result<Channel, AdminCallError> {
     let path = socket.to_owned();
     // Probe first to get the OS error, which tonic would wrap.
     drop(

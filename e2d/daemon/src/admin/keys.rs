@@ -3,8 +3,8 @@
 //! It is separate from `Admin`, so the gossip relay cannot reach it. It connects to etcd with the caller's credentials,
 //! except in an agent.
 
+use super::Target;
 use super::service::{AdminService, Caller, invalid, with_reason};
-use super::{AgentKeys, Target};
 use crate::code::Code;
 use crate::proto::key_write::Operation;
 use crate::proto::keys_server::{Keys, KeysServer};
@@ -31,9 +31,17 @@ const LOGIN_LIFETIME: Duration = Duration::from_secs(10);
 
 type Check = fn(Request<()>) -> Result<Request<()>, Status>;
 
+/// The agent's own connection to etcd, which the service uses in place of the caller's credentials.
+pub(crate) trait LentConnection: Send + Sync {
+    fn allows_writes(&self) -> bool;
+
+    /// Fails unless etcd has the cluster ID that the caller expects.
+    fn client(&self, access: &KeyAccess) -> Result<Client, Box<Status>>;
+}
+
 pub(super) struct KeysService {
     admin: AdminService,
-    agent: Option<AgentKeys>,
+    agent: Option<Box<dyn LentConnection>>,
     /// The last login: a digest of its [`KeyAccess`], its time and its connection.
     login: Mutex<Option<(Digest, Instant, Client)>>,
 }
@@ -41,7 +49,7 @@ pub(super) struct KeysService {
 /// Returns the service. It checks the caller before it reads a request's body.
 pub(super) fn server(
     admin: AdminService,
-    agent: Option<AgentKeys>,
+    agent: Option<Box<dyn LentConnection>>,
 ) -> InterceptedService<KeysServer<KeysService>, Check> {
     let server = KeysServer::new(KeysService { admin, agent, login: Mutex::default() });
     InterceptedService::new(server.max_decoding_message_size(MAX_MESSAGE_BYTES), |call| {
@@ -157,7 +165,7 @@ impl Keys for KeysService {
 
     async fn write(&self, call: Request<WriteKeysRequest>) -> Result<Response<WriteKeysReply>, Status> {
         let by = Caller::authorize(&call, Role::Operate).map_err(|refused| *refused)?.name;
-        if self.agent.as_ref().is_some_and(|agent| !agent.allow_writes) {
+        if self.agent.as_ref().is_some_and(|agent| !agent.allows_writes()) {
             let message = "the agent is read-only, because it runs without --allow-writes";
             return Err(with_reason(Status::failed_precondition(message), Code::WritesNotAllowed));
         }

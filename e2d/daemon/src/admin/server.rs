@@ -1,6 +1,6 @@
 //! Serves the admin API on the Unix socket.
 
-use super::AgentKeys;
+use super::keys::LentConnection;
 use super::relay::Router;
 use super::service::AdminService;
 use crate::code::Code;
@@ -11,6 +11,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use tokio::net::UnixListener;
 use tokio::sync::watch;
 use tokio_stream::wrappers::UnixListenerStream;
+use tonic::service::Routes;
 
 /// Why the socket could not be opened.
 #[derive(Debug, thiserror::Error)]
@@ -23,6 +24,13 @@ pub enum ServeError {
     Bind { path: Utf8PathBuf, source: io::Error },
 }
 
+/// What one kind of daemon serves besides the common services.
+#[derive(Default)]
+pub(crate) struct Additions {
+    pub(crate) services: Routes,
+    pub(crate) connection: Option<Box<dyn LentConnection>>,
+}
+
 /// Binds the socket with mode 0600, and returns a server that runs until it is dropped.
 ///
 /// A stale socket is replaced.
@@ -30,33 +38,24 @@ pub async fn serve(
     path: &Utf8Path,
     service: AdminService,
 ) -> Result<impl Future<Output = ()> + Send + use<>, ServeError> {
-    listen(path, service, None, None).await
+    listen(path, service, None, Additions::default()).await
 }
 
 /// Like [`serve`], and also reports the last proof of the backups.
-pub(crate) async fn serve_node(
+pub(crate) async fn serve_with(
     path: &Utf8Path,
     service: AdminService,
     proof: watch::Receiver<Option<Proof>>,
+    additions: Additions,
 ) -> Result<impl Future<Output = ()> + Send + use<>, ServeError> {
-    listen(path, service, None, Some(proof)).await
-}
-
-/// Like [`serve_node`], but reads and writes keys through the agent's connection.
-pub(crate) async fn serve_agent(
-    path: &Utf8Path,
-    service: AdminService,
-    keys: AgentKeys,
-    proof: watch::Receiver<Option<Proof>>,
-) -> Result<impl Future<Output = ()> + Send + use<>, ServeError> {
-    listen(path, service, Some(keys), Some(proof)).await
+    listen(path, service, Some(proof), additions).await
 }
 
 async fn listen(
     path: &Utf8Path,
     service: AdminService,
-    agent: Option<AgentKeys>,
     proof: Option<watch::Receiver<Option<Proof>>>,
+    additions: Additions,
 ) -> Result<impl Future<Output = ()> + Send + use<>, ServeError> {
     if e2d_etcd::socket::connect(path).await.is_ok() {
         return Err(ServeError::Taken(path.to_owned()));
@@ -66,9 +65,9 @@ async fn listen(
     let listener = bind(path).map_err(failed)?;
     std::fs::set_permissions(path, std::fs::Permissions::from_mode(0o600)).map_err(failed)?;
     let server = tonic::transport::Server::builder()
-        .add_optional_service(agent.as_ref().map(|agent| super::drills::server(agent.connection.clone())))
+        .add_routes(additions.services)
         .add_optional_service(proof.map(super::proofs::server))
-        .add_service(super::keys::server(service.clone(), agent))
+        .add_service(super::keys::server(service.clone(), additions.connection))
         .add_service(Router(service));
     Ok(async move {
         if let Err(error) = server.serve_with_incoming(UnixListenerStream::new(listener)).await {

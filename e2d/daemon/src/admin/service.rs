@@ -31,7 +31,7 @@ pub fn reason(status: &Status) -> Option<&str> {
     status.metadata().get(REASON_KEY)?.to_str().ok()
 }
 
-pub(super) fn with_reason(mut status: Status, code: impl std::fmt::Display) -> Status {
+pub(crate) fn with_reason(mut status: Status, code: impl std::fmt::Display) -> Status {
     if let Ok(value) = code.to_string().parse() {
         status.metadata_mut().insert(REASON_KEY, value);
     }
@@ -69,7 +69,7 @@ pub struct AdminService {
 
 /// The authenticated caller.
 #[derive(Clone, Debug)]
-pub(super) struct Caller {
+pub(crate) struct Caller {
     pub(super) role: Role,
     pub(super) name: String,
 }
@@ -89,7 +89,7 @@ impl Caller {
         }
     }
 
-    pub(super) fn authorize<T>(call: &tonic::Request<T>, role: Role) -> Result<Self, Box<Status>> {
+    pub(crate) fn authorize<T>(call: &tonic::Request<T>, role: Role) -> Result<Self, Box<Status>> {
         let caller = Self::of(call);
         if caller.role >= role {
             return Ok(caller);

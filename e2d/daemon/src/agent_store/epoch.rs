@@ -3,13 +3,13 @@
 #[cfg(test)]
 mod tests;
 
-use super::{AgentStoreError, has_lease, key, prefix};
-use e2d_agent::lineage::{Epochs, NewEpoch, Recorded, claim, first_epoch};
-use e2d_backup::catalogue::{self, Contents, Reader};
+use super::{AgentStoreError, has_lease, infer_lineage, key, prefix};
+use e2d_agent::lineage::{Epochs, NewEpoch, Recorded};
+use e2d_backup::catalogue::{self, Reader};
 use e2d_backup::keys::Keys;
 use e2d_backup::store::{Condition, Store, StoreError};
 use e2d_backup::{delta, lineage, snapshot};
-use e2d_core::base::id::{ClusterId, Epoch, Nonce};
+use e2d_core::base::id::{ClusterId, Epoch};
 use e2d_core::observe::OtherBackups;
 use e2d_core::state::epoch_log::EpochLog;
 use e2d_core::state::lineage::Lineage;
@@ -97,17 +97,6 @@ async fn recover(store: &Arc<dyn Store>, keys: &Keys, is_truncated: bool) -> Res
         return Err(AgentStoreError::UnknownOwner(store.describe()));
     }
     Ok(inferred)
-}
-
-/// Rebuilds an agent's lost lineage object from its snapshots. Returns `None` unless they are all of one lineage.
-pub(crate) fn infer_lineage(contents: &Contents) -> Option<Lineage> {
-    let newest = &contents.archives.last()?.archive.manifest;
-    if contents.archives.iter().any(|listed| listed.archive.manifest.lineage != newest.lineage) {
-        return None;
-    }
-
-    let claim = claim(Nonce(rand::random()), newest.cluster_id, newest.node_id, "inferred from the snapshots");
-    Some(Lineage { epoch: newest.epoch, ..first_epoch(newest.lineage, claim) })
 }
 
 impl Opened {

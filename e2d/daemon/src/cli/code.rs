@@ -12,8 +12,6 @@ use std::fmt;
 /// A stable reason code. `Display` prints the variant's name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Code {
-    ConfigInvalid,
-    HostAddressUnknown,
     AwsNotConfigured,
     ChecksFailed,
     ServiceUnknown,

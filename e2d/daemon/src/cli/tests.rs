@@ -1,7 +1,8 @@
 //! Tests of argument parsing across all commands.
 
 use super::*;
-use crate::config::{ConfigError, RouteError};
+use crate::config::{ConfigError, InvalidConfigError, RouteError};
+use exit::Exit;
 use std::io;
 
 fn parse(arguments: &[&str]) -> Result<Cli, Failure> {

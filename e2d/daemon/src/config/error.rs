@@ -5,7 +5,9 @@
 
 use super::key::{Decl, Support};
 use super::route::RouteError;
+use crate::code::Code;
 use e2d_etcd::launch::ExtraError;
+use e2d_terminal::exit::{ErrorReport, Exit, Failure};
 use e2d_terminal::stray;
 use std::fmt;
 use std::path::PathBuf;
@@ -276,6 +278,22 @@ fn example(key: &Decl, origin: &Origin) -> String {
         Origin::File(..) => format!("for example {}", key.file_line(example)),
         Origin::Flag(_) | Origin::Default if key.is_switch() => format!("for example --{}={example}", key.name),
         Origin::Flag(_) | Origin::Default => format!("for example --{} {example}", key.name),
+    }
+}
+
+/// Reports every configuration problem. The failure is retryable only if all of them are.
+impl From<InvalidConfigError> for Failure {
+    fn from(refused: InvalidConfigError) -> Self {
+        let (exit, code) = if refused.is_transient() {
+            (Exit::TryAgain, Code::HostAddressUnknown)
+        } else {
+            (Exit::BadConfiguration, Code::ConfigInvalid)
+        };
+        let complaints = refused.problems.into_iter().map(|problem| {
+            let hint = Some(problem.hint());
+            ErrorReport { error: Box::new(problem), hint }
+        });
+        Self::Other { exit, complaints: complaints.collect() }.reason(code)
     }
 }
 

@@ -2,10 +2,10 @@
 
 use super::code::Code;
 use super::health::DEGRADED;
+use crate::key_files::renew_command;
 use crate::proto::{Certificate, Health};
 use camino::Utf8Path;
 use jiff::Timestamp;
-use std::collections::BTreeSet;
 
 /// Remaining validity below which a certificate degrades the node. Routine renewal happens well before.
 const EXPIRY_SECONDS: i64 = 7 * 24 * 3600;
@@ -47,13 +47,4 @@ pub(super) fn describe(certificate: &Certificate, now: Timestamp) -> String {
     }
     let verb = if *not_after_seconds < now.as_second() { "expired" } else { "expires" };
     format!("the {kind} certificate {verb} at {not_after}: {path}")
-}
-
-/// Returns the `e2d pki renew` command for the directories of these certificate and CA files.
-pub(crate) fn renew_command<'a>(files: impl IntoIterator<Item = &'a Utf8Path>) -> String {
-    let directories: BTreeSet<&Utf8Path> = files.into_iter().filter_map(Utf8Path::parent).collect();
-    directories.iter().fold("e2d pki renew".to_owned(), |command, directory| {
-        let directory = if directory.as_str().is_empty() { "." } else { directory.as_str() };
-        format!("{command} {}", shlex::try_quote(directory).unwrap_or_default())
-    })
 }

@@ -2,7 +2,9 @@
 
 use super::*;
 use e2d_agent::lineage::ReplicaLineage;
+use e2d_agent::lineage::{claim, first_epoch};
 use e2d_backup::store::MemoryStore;
+use e2d_core::base::id::Nonce;
 use e2d_core::base::id::{Digest, Revision, SnapshotId};
 use e2d_core::base::id::{LineageId, NodeId};
 use e2d_core::protocol::retention::{DeltaEntry, Rules, SnapshotEntry, expired_snapshots, is_delta_expired};

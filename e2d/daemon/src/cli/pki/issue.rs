@@ -142,7 +142,7 @@ impl GencertsArgs {
         } else {
             let address = default_route_address().map_err(|error| {
                 Failure::failed_with_hint(NoAddressError(error), "pass the node's addresses with --hosts")
-                    .reason(Code::HostAddressUnknown)
+                    .reason(RunCode::HostAddressUnknown)
             })?;
             let known = self.issuer.existing_certificate("server").map(|existing| existing.hosts);
             known.filter(|hosts| hosts.contains(&Host::Ip(address))).unwrap_or_else(|| [Host::Ip(address)].into())

@@ -223,7 +223,9 @@ impl Catalog {
         // With a damaged lineage object, only a snapshot ID can select a backup.
         let Ok(lineage) = &mut self.lineage else { return Ok(()) };
 
-        self.scope = scope::narrow((&*self.store, &self.keys), &mut self.contents, lineage, flag.epoch, wanted).await?;
+        self.scope = scope::narrow((&*self.store, &self.keys), &mut self.contents, lineage, flag.epoch, wanted)
+            .await
+            .map_err(super::epoch::scope_failure)?;
         if let Some(scope) = &self.scope {
             flag.report(scope);
         }

@@ -87,7 +87,7 @@ impl CopyArgs {
         ]);
         let given = RawConfig::new(node.flags().into_iter().chain(own), std::env::vars_os());
         config::replica(&given.read_file().map_err(InvalidConfigError::from)?, site)?.ok_or_else(|| {
-            Failure::with_hint(Exit::BadConfiguration, CopyError::NoReplica, "pass --to").reason(Code::ConfigInvalid)
+            Failure::with_hint(Exit::BadConfiguration, CopyError::NoReplica, "pass --to").reason(RunCode::ConfigInvalid)
         })
     }
 }

@@ -3,13 +3,13 @@
 //! Without a local etcd to compare with, the drill only shows that the backup restores and how long that takes.
 
 use super::catalog::{Catalog, short_id};
+use crate::agent_store;
 use crate::cli::code::{Code, CoreCode, RunCode};
 use crate::cli::exit::{Exit, Failure};
 use crate::cli::rpc;
 use crate::config::SiteConfig;
 use crate::drill::{ClusterHash, DrillDir, DrillError, Original, drill};
 use crate::restore::Backup;
-use crate::{admin, agent_store};
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_backup::snapshot::{DrillResult, StoredSnapshot};
 use e2d_core::base::id::Revision;
@@ -122,7 +122,7 @@ async fn agent_hash(
     if !is_same_store || status.lineage.is_none_or(|lineage| lineage.epoch != snapshot.manifest.epoch.0) {
         return Err("the agent's etcd belongs to another store or epoch".to_owned());
     }
-    admin::fetch_hash(&site.socket(), snapshot.manifest.cluster_id, revision, etcd_version).await
+    crate::agent::api::fetch_hash(&site.socket(), snapshot.manifest.cluster_id, revision, etcd_version).await
 }
 
 /// Returns the local etcd's keyspace hash at `revision`, or why it is unavailable.

@@ -46,21 +46,17 @@ pub(in crate::cli) fn name_epoch(mut failure: Failure, scope: Option<&Scope>) ->
     failure
 }
 
-impl From<ScopeError> for Failure {
-    fn from(error: ScopeError) -> Self {
-        let choose = "choose one with --epoch; `e2d snapshot list` shows their times";
-        match error {
-            ScopeError::AmbiguousRevision(..) => Self::failed_with_hint(error, choose).reason(Code::RevisionAmbiguous),
-            ScopeError::AmbiguousTime(..) => Self::failed_with_hint(error, choose).reason(Code::RestoreTimeAmbiguous),
-            ScopeError::NoSnapshot(..) => Self::failed_with_hint(error, choose).reason(Code::EpochUnavailable),
-            ScopeError::Unreadable(..) | ScopeError::UnreadableRevision(..) => {
-                let hint = "pass that epoch's master key, or choose another epoch with --epoch";
-                Self::failed_with_hint(error, hint).reason(Code::EpochUnavailable)
-            }
-            ScopeError::NotAnAgent => {
-                Self::with_hint(Exit::Usage, error, "omit --epoch").reason(Code::EpochUnavailable)
-            }
-            ScopeError::Store(cause) => store_failure(cause, ScopeError::Store, "check --snapshot-url, and retry"),
+pub(super) fn scope_failure(error: ScopeError) -> Failure {
+    let choose = "choose one with --epoch; `e2d snapshot list` shows their times";
+    match error {
+        ScopeError::AmbiguousRevision(..) => Failure::failed_with_hint(error, choose).reason(Code::RevisionAmbiguous),
+        ScopeError::AmbiguousTime(..) => Failure::failed_with_hint(error, choose).reason(Code::RestoreTimeAmbiguous),
+        ScopeError::NoSnapshot(..) => Failure::failed_with_hint(error, choose).reason(Code::EpochUnavailable),
+        ScopeError::Unreadable(..) | ScopeError::UnreadableRevision(..) => {
+            let hint = "pass that epoch's master key, or choose another epoch with --epoch";
+            Failure::failed_with_hint(error, hint).reason(Code::EpochUnavailable)
         }
+        ScopeError::NotAnAgent => Failure::with_hint(Exit::Usage, error, "omit --epoch").reason(Code::EpochUnavailable),
+        ScopeError::Store(cause) => store_failure(cause, ScopeError::Store, "check --snapshot-url, and retry"),
     }
 }

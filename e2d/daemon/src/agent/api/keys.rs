@@ -1,6 +1,6 @@
 //! Lends the agent's etcd connection, and so its credentials, to the `Keys` service on its socket.
 
-use super::service::with_reason;
+use crate::admin::{LentConnection, with_reason};
 use crate::code::Code;
 use crate::proto::KeyAccess;
 use crate::source::Connection;
@@ -8,13 +8,17 @@ use e2d_etcd::client::Client;
 use tokio::sync::watch;
 use tonic::Status;
 
-pub(crate) struct AgentKeys {
-    pub(crate) connection: watch::Receiver<Option<Connection>>,
-    pub(crate) allow_writes: bool,
+pub(super) struct AgentKeys {
+    pub(super) connection: watch::Receiver<Option<Connection>>,
+    pub(super) allow_writes: bool,
 }
 
-impl AgentKeys {
-    pub(super) fn client(&self, access: &KeyAccess) -> Result<Client, Box<Status>> {
+impl LentConnection for AgentKeys {
+    fn allows_writes(&self) -> bool {
+        self.allow_writes
+    }
+
+    fn client(&self, access: &KeyAccess) -> Result<Client, Box<Status>> {
         let refusal = match &*self.connection.borrow() {
             // The caller expects that user's permissions to limit the command.
             _ if !access.passwords.is_empty() => {

@@ -1,7 +1,6 @@
 //! The `Drills` service of an agent, and its client.
 
-use super::client::connect_endpoint;
-use super::service::Caller;
+use crate::admin::{Caller, connect_endpoint};
 use crate::drill::ClusterHash;
 use crate::source::Connection;
 use camino::Utf8Path;
