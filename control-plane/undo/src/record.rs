@@ -1,4 +1,4 @@
-//! Parses the records of `e2d keys --binary`, whose format is in `e2d/daemon/src/cli/keys/binary.rs`.
+//! Parses the records of `e2d keys --binary`, whose format is in `e2d/cli/src/keys/binary.rs`.
 
 pub(crate) struct Record<'a> {
     pub(crate) kind: u8,

@@ -1,4 +1,4 @@
-//! Reason codes of an agent's status. `e2d/daemon/src/codes.toml` has the meaning of each.
+//! Reason codes of an agent's status. `e2d/runtime/src/codes.toml` has the meaning of each.
 
 use std::fmt;
 

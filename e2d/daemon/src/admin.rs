@@ -1,32 +1,25 @@
-//! The gRPC admin API: its messages, its Unix socket and TCP servers, and its client.
-//!
-//! The messages in `proto/admin.proto` are the only external view of a node. The CLI renders them as text or JSON.
+//! The gRPC admin API: its server on the Unix socket, and its client.
 
-mod client;
-mod decisions;
-mod keys;
-mod proofs;
-mod relay;
-pub mod request;
-mod revision;
-mod server;
-mod service;
-mod session;
-pub(crate) mod tcp;
-mod upgrade;
-
-pub use client::{AdminCallError, connect, connect_without_call_timeout};
-pub(crate) use client::{connect_endpoint, connect_keys};
-pub(crate) use keys::LentConnection;
-pub(crate) use proofs::fetch_proof;
-pub(crate) use relay::Responder;
-pub use relay::Target;
-pub use revision::RevisionProbe;
-pub(crate) use server::{Additions, serve_with};
-pub use server::{ServeError, serve};
-pub use service::{AdminService, reason};
-pub(crate) use service::{Caller, with_reason};
-pub use session::GossipSession;
+pub use e2d_runtime::admin::{
+    AdminCallError, AdminService, GossipSession, RevisionProbe, ServeError, Target, connect,
+    connect_without_call_timeout, reason, serve,
+};
 
 #[doc(hidden)]
-pub use crate::compat::admin::*;
+pub use e2d_runtime::admin::{
+    AdminCallError as AskError, AdminService as Desk, connect_without_call_timeout as connect_patiently,
+};
+
+#[doc(hidden)]
+pub use crate::proto as v1;
+
+/// Operator requests and their replies.
+pub mod request {
+    pub use e2d_runtime::admin::request::{Operation, Reply, Request, RequestError, SnapshotReceipt};
+}
+
+#[doc(hidden)]
+pub mod order {
+    pub use super::request::*;
+    pub use super::request::{Operation as Order, Reply as Answer, RequestError as Denial, SnapshotReceipt as Receipt};
+}

@@ -1,313 +1,95 @@
 //! Parses and validates the configuration.
 //!
-//! Precedence is flags, then `E2D_*` environment variables, then `--config FILE`, then defaults. [`keys`] declares
-//! every key. [`parse`] validates the [`RawConfig`] input, and [`DraftConfig::resolve_host`] adds this host's address. Each [`ConfigError`]
-//! names the key, its source and its value, and has a hint (S22). Unsupported settings are rejected, never ignored.
-//! This module opens no ports, and no file but the configuration file and kubeadm's manifests.
+//! [`parse`] validates the [`RawConfig`] input, and [`DraftConfig::resolve_host`] adds this host's address.
 
-pub mod address;
-pub(crate) mod agent;
-pub mod bytes;
-pub mod discovery;
-pub mod duration;
-mod error;
-mod etcd_arg;
-pub(crate) mod etcd_path;
-mod file;
-pub mod iam;
-pub mod key;
-pub mod keys;
-mod network;
-mod raw;
-pub mod reference;
-mod released;
-mod resolve;
-mod route;
-mod secondary;
-pub mod store;
-mod suspicious;
-pub mod value;
-
-pub(crate) use agent::AgentConfig;
-pub(crate) use error::hide_credentials;
-pub use error::{ConfigError, InvalidConfigError, Origin, ValueError, Warning};
-pub use file::{ConfigFile, MAX_SIZE_BYTES};
-pub use network::{GossipKeys, KeyPair, Keys, MetricsTransport, Network, Security};
-pub use raw::RawConfig;
-pub use released::{ClientAccess, Config, Site, Snapshots, client_access, site};
-pub use resolve::{DraftConfig, parse};
-pub(crate) use resolve::{parse_agent, parse_client, parse_site, replica};
-pub use route::{RouteError, default_route_address};
-pub(crate) use secondary::{Replica, RestoreFrom, RestorePoint, StoreAccess};
-
-use address::Seed;
-use camino::Utf8PathBuf;
-use discovery::{Discovery, Hooks};
-use e2d_aws::{AwsOptions, KmsArn, Sse};
-use e2d_backup::store::RuleMode;
-use e2d_core::base::id::LineageId;
-use e2d_core::protocol::retention::Rules;
-use e2d_etcd::launch::{Compaction, Extra};
-use std::net::IpAddr;
-use std::num::NonZeroU64;
-use std::time::Duration;
-use store::Location;
-use value::{Label, LogFormat, LogLevel, Size};
+pub use e2d_runtime::config::{
+    BackupKeys, ClientAccess, Cluster, Config, ConfigError, ConfigFile, DraftConfig, Encryption, Etcd, EtcdAuth,
+    GossipKeys, Health, InvalidConfigError, KeyKind, KeyPair, Keys, Log, MAX_SIZE_BYTES, MetricsTransport, Network,
+    Origin, RawConfig, RouteError, Security, Site, Snapshots, ValueError, Warning, client_access,
+    default_route_address, parse, site,
+};
 
 #[doc(hidden)]
-pub use crate::compat::config::*;
+pub use e2d_runtime::config::{
+    BackupKeys as ArchiveKeys, ClientAccess as Reach, ConfigError as Problem, DraftConfig as Draft,
+    InvalidConfigError as Refused, RawConfig as Given, ValueError as Fault, client_access as reach,
+};
 
-/// The admin socket, in the data directory.
-const SOCKET: &str = "e2d/e2d.sock";
-
-/// The validated configuration of `e2d run`.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct RunConfig {
-    /// The local paths, the backup store and their credentials.
-    pub(crate) site: SiteConfig,
-    /// The human-readable node name; `None` means the hostname.
-    pub(crate) label: Option<Label>,
-    /// The cluster size, and how to find the other nodes.
-    pub(crate) cluster: Cluster,
-    /// Listen addresses, TLS files and gossip keys.
-    pub(crate) network: Network,
-    /// Failure detection and recovery settings.
-    pub(crate) health: Health,
-    /// Settings for the etcd process.
-    pub(crate) etcd: Etcd,
-    /// The backup schedule.
-    pub(crate) snapshots: Schedule,
-    pub(crate) log: Log,
+/// Hosts, listen addresses and seeds.
+pub mod address {
+    pub use e2d_runtime::config::address::{Listen, Seed, SeedHost, host, listen, seed};
 }
 
-/// The settings that the daemon shares with client commands: the data directory, the backup store, the etcd binaries
-/// and their credentials.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct SiteConfig {
-    /// The directory that contains etcd's `member/` and e2d's `e2d/`. It may be a relative path.
-    pub(crate) data_dir: Utf8PathBuf,
-    /// The block device that must hold `data_dir`, or a marker file that exists only while that disk is mounted.
-    pub(crate) data_disk: Option<Utf8PathBuf>,
-    /// The backup store.
-    pub(crate) store: Location,
-    /// The AWS credentials for the backup store.
-    pub(crate) aws: AwsOptions,
-    /// The server-side encryption to request from S3; `None` uses the bucket's default.
-    pub(crate) sse: Option<Sse>,
-    /// The bytes per second that large uploads to remote stores may use together.
-    pub(crate) upload_limit: Option<NonZeroU64>,
-    /// The master keys that encrypt and decrypt backups.
-    pub(crate) archive_keys: BackupKeys,
-    /// The CA private key, from which Go e2d derived its backup encryption key.
-    pub(crate) ca_key: Option<Utf8PathBuf>,
-    /// The backup retention policy.
-    pub(crate) keep: Rules,
-    /// The directory of the etcd and etcdutl binaries; `None` means `PATH`.
-    pub(crate) etcd_bin_dir: Option<Utf8PathBuf>,
-    /// The credentials for etcd.
-    pub(crate) etcd_auth: EtcdAuth,
-    /// The directory with one subdirectory per etcd release, for `e2d upgrade`.
-    pub(crate) etcd_versions_dir: Utf8PathBuf,
+/// Byte sizes.
+pub mod bytes {
+    pub use e2d_runtime::config::bytes::within;
 }
 
-impl SiteConfig {
-    pub(crate) fn store_access(&self) -> StoreAccess {
-        let Self { store: url, archive_keys: keys, aws, sse, upload_limit, .. } = self.clone();
-        StoreAccess { url, keys, aws, profile: None, sse, upload_limit, is_primary: true }
-    }
-
-    /// Returns the path of the daemon's admin socket.
-    pub(crate) fn socket(&self) -> Utf8PathBuf {
-        self.data_dir.join(SOCKET)
-    }
+/// Peer discovery and lifecycle hooks in EC2.
+pub mod discovery {
+    pub use e2d_runtime::config::discovery::{Discovery, Hooks, hooks, parse};
 }
 
-/// How e2d logs in to an etcd that has authentication enabled.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct EtcdAuth {
-    /// The user that the passwords belong to.
-    pub user: String,
-    /// The password files, in the order to try them.
-    pub password_files: Vec<Utf8PathBuf>,
-    /// Whether to log in with the peer certificate instead.
-    pub certificate: bool,
+/// Durations.
+pub mod duration {
+    pub use e2d_runtime::config::duration::{MAX_DURATION, at_least, parse};
 }
 
-impl EtcdAuth {
-    /// Returns whether there are any credentials.
-    #[must_use]
-    pub fn is_configured(&self) -> bool {
-        self.certificate || !self.password_files.is_empty()
-    }
+/// The IAM policy of a configuration.
+pub mod iam {
+    pub use e2d_runtime::config::iam::policy;
 }
 
-/// The configured backup master keys. Without any, backups are not encrypted.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub struct BackupKeys {
-    /// Files of random key bytes. Of each kind of key, only the first can encrypt, and all decrypt.
-    pub files: Vec<Utf8PathBuf>,
-    /// Files that each contain a passphrase.
-    pub passphrases: Vec<Utf8PathBuf>,
-    /// Keys in AWS KMS.
-    pub kms: Vec<KmsArn>,
-    /// The kind of key that encrypts new backups. `None` means the first kind that is configured, in the order file,
-    /// passphrase, KMS.
-    pub by: Option<KeyKind>,
-    /// Whether new backups are encrypted, and unencrypted ones are rejected.
-    pub encrypts: bool,
+/// The declaration of a configuration key.
+pub mod key {
+    pub use e2d_runtime::config::key::{Decl, Default, Key, Section, Shape, Sources, Support};
+
+    #[doc(hidden)]
+    pub use e2d_runtime::config::key::{Sources as Places, Support as Effect};
 }
 
-impl BackupKeys {
-    /// Returns whether the first KMS key encrypts new backups.
-    pub(crate) fn encrypts_with_kms(&self) -> bool {
-        let is_first = self.files.is_empty() && self.passphrases.is_empty();
-        self.encrypts && self.by.map_or(is_first, |kind| kind == KeyKind::Kms)
-    }
+/// The configuration keys.
+pub mod keys {
+    pub use e2d_runtime::config::keys::{
+        ADMIN_ADDR, ADVERTISE_HOST, AWS_ACCESS_KEY, AWS_ROLE_SESSION_NAME, AWS_SECRET_KEY, BOOTSTRAP_ADDRS, CA_CERT,
+        CA_KEY, CLIENT_ADDR, CLOUD_PROGRAM, CONFIG, DATA_DIR, DATA_DISK, DELTA_INTERVAL, DELTA_SIZE, DISCOVERY,
+        DO_ACCESS_TOKEN, DO_SPACES_KEY, DO_SPACES_SECRET, DRAIN_WAIT_FILE, DRILL_INTERVAL, ETCD_ARG, ETCD_BIN_DIR,
+        ETCD_CERT_AUTH, ETCD_COMPACTION, ETCD_DEFRAG, ETCD_ELECTION_MS, ETCD_HEARTBEAT_MS, ETCD_PASSWORD_FILE,
+        ETCD_QUOTA_BYTES, ETCD_USER, ETCD_VERSIONS_DIR, GOSSIP_ADDR, GOSSIP_KEY_FILE, GOSSIP_POOL, GOSSIP_PORT,
+        HEALTH_CHECK_INTERVAL, HEALTH_CHECK_TIMEOUT, HOST, IMPORT, INSECURE, LIFECYCLE_HOOKS, LINEAGE, LOG_FORMAT,
+        LOG_LEVEL, METRICS_ADDR, NAME, PEER_ADDR, PEER_CERT, PEER_DISCOVERY, PEER_KEY, PROBE_ADDR, QUORUM_LOSS_POLICY,
+        REQUIRED_CLUSTER_SIZE, RESTORE_ALLOW_AUTH_ROLLBACK, RESTORE_AT, RESTORE_FROM, RESTORE_FROM_KEY_FILE,
+        RESTORE_FROM_KMS_KEY, RESTORE_FROM_PASSPHRASE_FILE, RESTORE_FROM_PROFILE, RESTORE_REVISION, RESUME,
+        SERVER_CERT, SERVER_KEY, SNAPSHOT_COMPRESSION, SNAPSHOT_ENCRYPTION, SNAPSHOT_INTERVAL, SNAPSHOT_KEEP,
+        SNAPSHOT_KEY_FILE, SNAPSHOT_KMS_KEY, SNAPSHOT_LIFECYCLE, SNAPSHOT_PASSPHRASE_FILE, SNAPSHOT_REPLICA_INTERVAL,
+        SNAPSHOT_REPLICA_KEEP, SNAPSHOT_REPLICA_KEY_FILE, SNAPSHOT_REPLICA_KMS_KEY, SNAPSHOT_REPLICA_PASSPHRASE_FILE,
+        SNAPSHOT_REPLICA_PROFILE, SNAPSHOT_REPLICA_SSE, SNAPSHOT_REPLICA_URL, SNAPSHOT_RETENTION_TIME, SNAPSHOT_SSE,
+        SNAPSHOT_UPLOAD_LIMIT, SNAPSHOT_URL, UNSUPPORTED, VERBOSE, all,
+    };
 }
 
-/// The kind of a backup master key.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum KeyKind {
-    /// Random bytes in a file.
-    File,
-    /// A passphrase in a file.
-    Passphrase,
-    /// A key in AWS KMS.
-    Kms,
+/// The generated reference and default file.
+pub mod reference {
+    pub use e2d_runtime::config::reference::{default_file, page};
 }
 
-/// Whether new backups are encrypted.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Encryption {
-    /// Do not encrypt, even if a key is configured.
-    Off,
-    /// Encrypt with the first configured key.
-    On,
-    /// Encrypt with the first key of this kind.
-    By(KeyKind),
+/// Backup store URLs.
+pub mod store {
+    pub use e2d_runtime::config::store::{StoreUrl, parse};
 }
 
-/// The address and TLS files with which a client connects to this node's etcd, according to the configuration.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub(crate) struct ClientConfig {
-    /// The local paths, the backup store and their credentials.
-    pub(crate) site: SiteConfig,
-    /// The advertised client IP address; `None` if it is not configured, and so is auto-detected or loopback.
-    pub(crate) host: Option<IpAddr>,
-    pub(crate) client_port: u16,
-    /// The CA certificate file; `None` without TLS.
-    pub(crate) authority: Option<Utf8PathBuf>,
-    /// etcd's server certificate and key, which also allow client authentication.
-    pub(crate) server: Option<KeyPair>,
+/// Parsers of single values.
+pub mod value {
+    pub use e2d_runtime::config::value::{
+        Label, LogFormat, LogLevel, Size, boolean, integer, label, log_format, log_level, path, size, user,
+    };
+
+    #[doc(hidden)]
+    pub use e2d_runtime::config::value::{boolean as switch, integer as whole};
 }
 
-/// The number of voters, how to find the other nodes, and the stores that the cluster is restored from and replicated
-/// to. A size above one requires a seed or EC2 discovery.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Cluster {
-    size: Size,
-    seeds: Vec<Seed>,
-    discovery: Option<Discovery>,
-    pub(crate) replica: Option<Replica>,
-    pub(crate) restore_from: Option<RestoreFrom>,
+#[doc(hidden)]
+pub mod span {
+    pub use super::duration::MAX_DURATION as LONGEST;
+    pub use super::duration::*;
 }
-
-impl Cluster {
-    /// Returns `None` if the size is above one and there are no seeds.
-    #[must_use]
-    pub fn new(size: Size, seeds: Vec<Seed>) -> Option<Self> {
-        (size == Size::One || !seeds.is_empty()).then_some(Self {
-            size,
-            seeds,
-            discovery: None,
-            replica: None,
-            restore_from: None,
-        })
-    }
-
-    /// Returns how peers are discovered in EC2, in addition to the seeds.
-    #[must_use]
-    pub fn discovery(&self) -> Option<&Discovery> {
-        self.discovery.as_ref()
-    }
-
-    /// Returns the required number of voters.
-    #[must_use]
-    pub fn size(&self) -> Size {
-        self.size
-    }
-
-    /// Returns the gossip seed addresses, which may include this node's own.
-    #[must_use]
-    pub fn seeds(&self) -> &[Seed] {
-        &self.seeds
-    }
-}
-
-/// Settings for failure detection, automatic recovery and startup.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Health {
-    /// The interval between periodic health checks, at least 1 s.
-    pub check_interval: Duration,
-    /// How long a voter must be unreachable through both gossip and etcd before it is replaced, at least 1 s.
-    pub replace_after: Duration,
-    /// Whether to recover from quorum loss automatically once the missing members are proved gone
-    /// (`--quorum-loss-policy auto`).
-    pub recovers: bool,
-    /// The executable that reports terminated instances.
-    pub cloud_program: Option<Utf8PathBuf>,
-    /// The Auto Scaling lifecycle hooks that e2d completes.
-    pub hooks: Hooks,
-    /// A path whose existence delays the drain before an Auto Scaling termination.
-    pub drain_wait_file: Option<Utf8PathBuf>,
-    /// Whether a paused cluster resumes when this node starts.
-    pub resumes: bool,
-    /// Whether a new cluster bootstraps from the latest Go e2d backup.
-    pub imports: bool,
-    /// The lineage to adopt when the lineage object, or the gossip key that signed it, is lost (`--lineage`).
-    pub follows: Option<LineageId>,
-}
-
-/// Settings for the etcd process.
-#[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Etcd {
-    /// The database size at which etcd raises NOSPACE and rejects writes, 16 MiB to 1 TiB.
-    pub quota_bytes: u64,
-    /// The Raft heartbeat interval; `None` means etcd's default of 100 ms.
-    pub heartbeat: Option<Duration>,
-    /// The Raft election timeout, at least five heartbeats; `None` means etcd's default of 1 s.
-    pub election: Option<Duration>,
-    /// etcd's auto-compaction mode and retention.
-    pub compaction: Compaction,
-    /// The minimum reclaimable space for an automatic defragmentation, 1 MiB to 1 TiB. Zero disables it.
-    pub defrag_gain_bytes: u64,
-    /// Extra etcd flags from `--etcd-arg`. None of them is one that e2d manages.
-    pub extra: Extra,
-}
-
-/// The schedule of snapshots, deltas and restore drills.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Schedule {
-    /// The interval between snapshots, at least 1 s.
-    pub(crate) interval: Duration,
-    /// The interval between restore drills, at least 1 s. Zero disables them.
-    pub(crate) drill_interval: Duration,
-    /// How long changes are buffered before they are written as a delta, at least 100 ms. Zero disables deltas.
-    pub(crate) delta_interval: Duration,
-    /// The size of buffered changes that triggers a delta before `delta_interval` ends, 4 KiB to 64 MiB.
-    pub(crate) delta_bytes: usize,
-    /// Whether the bucket's lifecycle rules are managed or only checked; `None` if they are not even read.
-    pub(crate) lifecycle: Option<RuleMode>,
-}
-
-/// Logging settings.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Log {
-    /// `None` means text on a terminal, and JSON otherwise.
-    pub format: Option<LogFormat>,
-    /// The minimum level that is logged.
-    pub level: LogLevel,
-}
-
-#[cfg(test)]
-mod tests;

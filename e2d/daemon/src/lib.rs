@@ -1,54 +1,44 @@
-//! The etcd supervisor as a library: the modules behind the `e2d` binary.
+//! The Rust API of the etcd supervisor, and the `e2d` binary.
 //!
-//! Start at [`run`], whose reconcile loop feeds observations to `e2d_core`'s planner and applies the result. Each module
-//! imports only those before it in this table.
-//!
-//! | layer | role |
-//! |---|---|
-//! | `code`, [`proto`], `journal` | reason codes, the admin API's messages, the decision log |
-//! | [`config`], `dns` | settings; members' names |
-//! | `disk`, `store`, `agent_store`, `auth`, `ec2`, `legacy_backup`, `key_files` | the data directory, the backup store, certificates, etcd credentials, EC2, Go e2d's backups |
-//! | `restore`, `drill` | restores a backup into a directory; tests that a backup restores |
-//! | `degraded`, [`metrics`], `status` | what a node reports about itself |
-//! | `restore_from` | importing another cluster's backups |
-//! | `source` | the agent's connection to etcd |
-//! | [`http`], [`admin`] | the health and metrics endpoints; the gRPC API |
-//! | `timeline`, `page`, `doctor` | all nodes' decisions; the status page; diagnostics |
-//! | `engine` | writes, checks and prunes the backups |
-//! | [`run`], `agent` | the supervisor; the backup agent for an etcd that e2d does not run |
-//! | [`cli`] | the commands |
-//! | `init` | PID 1 in a container; only in the binary |
-
-#![cfg_attr(not(feature = "ec2"), allow(dead_code, reason = "only the EC2 tasks produce some events"))]
+//! This package holds what releases have promised, and nothing else. The code is in two internal crates: `e2d-runtime`,
+//! and `e2d-cli` for the command line. Items are re-exported by name, so that those crates can grow freely.
 
 pub mod admin;
-mod agent;
-mod agent_store;
-mod auth;
 pub mod cli;
-mod code;
 pub mod config;
-mod degraded;
-mod disk;
-mod dns;
-mod doctor;
-mod drill;
-#[cfg(feature = "ec2")]
-mod ec2;
-mod engine;
-pub mod http;
-mod journal;
-mod key_files;
-mod legacy_backup;
-pub mod metrics;
-mod page;
-pub mod proto;
-mod restore;
-mod restore_from;
-pub mod run;
-mod source;
-mod status;
-mod store;
-mod timeline;
 
-mod compat;
+/// The health and metrics endpoints.
+pub mod http {
+    pub use e2d_runtime::status::http::ListenError;
+}
+
+/// Prometheus metrics: their definitions, their values and the text encoding.
+pub mod metrics {
+    pub use e2d_runtime::status::metrics::{
+        ALL, DeltaCoverage, Kind, Metric, PublishedState, RecordedDrill, Stats, page, text,
+    };
+
+    #[doc(hidden)]
+    pub use e2d_runtime::status::metrics::{
+        DeltaCoverage as Covered, PublishedState as Picture, RecordedDrill as Drilled, Stats as Numbers,
+    };
+}
+
+/// The admin API's messages, client and server.
+pub mod proto {
+    pub use e2d_runtime::proto::{
+        Certificate, CheckLeaseReply, CheckLeaseRequest, ClientFiles, Condition, Database, Decision, DecisionsReply,
+        DecisionsRequest, DefragmentReply, DefragmentRequest, Drill, EndReply, EndRequest, Failure, Fix, Health, Hold,
+        HoldReply, HoldRequest, KeyAccess, KeyWrite, Lineage, Member, Pause, Peer, ReadKeysReply, ReadKeysRequest,
+        Recovery, ReleaseReply, ReleaseRequest, RemoveMemberReply, RemoveMemberRequest, Replica, ResizeNode,
+        ResizeReply, ResizeRequest, Restorable, SaveSnapshotReply, SaveSnapshotRequest, StatusReply, StatusRequest,
+        StepDownReply, StepDownRequest, Store, StoredKey, TakeOverReply, TakeOverRequest, UpgradeNode, UpgradeReply,
+        UpgradeRequest, UpgradeStatusRequest, WriteKeysReply, WriteKeysRequest, admin_client, admin_server,
+        end_request, key_write, keys_client, keys_server, resize_request,
+    };
+}
+
+/// The supervisor of `e2d run`.
+pub mod run {
+    pub use e2d_runtime::supervisor::run;
+}

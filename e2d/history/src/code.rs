@@ -1,4 +1,4 @@
-//! Reason codes of key history. `e2d/daemon/src/codes.toml` has their meanings.
+//! Reason codes of key history. `e2d/runtime/src/codes.toml` has their meanings.
 
 use std::fmt;
 

@@ -1,6 +1,6 @@
 //! Reason codes of failures that both binaries share.
 //!
-//! `e2d/daemon/src/codes.toml` has the meaning of each code, and what to do about it.
+//! `e2d/runtime/src/codes.toml` has the meaning of each code, and what to do about it.
 
 use std::fmt;
 

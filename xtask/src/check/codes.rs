@@ -70,8 +70,8 @@ mod tests {
         ]);
         let findings: Vec<String> = check(&tree).unwrap().iter().map(ToString::to_string).collect();
         let expected = [
-            "e2d/code.rs: Held has no row in e2d/daemon/src/codes.toml",
-            "e2d/daemon/src/codes.toml: Removed is not a reason code",
+            "e2d/code.rs: Held has no row in e2d/runtime/src/codes.toml",
+            "e2d/runtime/src/codes.toml: Removed is not a reason code",
             "control-plane/src/codes.toml: Held has two rows",
             "b/code.rs: found no variants of `enum Code`",
             "control-plane/src/codes.toml: Held is not a reason code",

@@ -12,7 +12,7 @@ use tempfile::TempDir;
 const AWS: &str = "serving access scale services addons verify recovery kernel";
 const OUTSIDE_THE_GATE: &str = "kube serving access scale services addons verify recovery kernel platforms";
 
-const MESSAGE: &str = "e2d/daemon/src/codes.toml";
+const MESSAGE: &str = "e2d/runtime/src/codes.toml";
 const TEMPLATE: &str = "control-plane/stack/src/template.rs";
 const TUTORIAL: &str = "docs/tutorials/kubernetes.md";
 const TUTORIAL_TEST: &str = "tests/stack/tests/netns/lifecycle/slow/serving/tutorial.rs";

@@ -2,7 +2,7 @@
 //!
 //! Alerts and scripts match these names, so a code is never renamed or removed. Messages may change in any release.
 //!
-//! `e2d/daemon/src/codes.toml` has the meaning of each code, and what to do about it.
+//! `e2d/runtime/src/codes.toml` has the meaning of each code, and what to do about it.
 
 use std::fmt;
 

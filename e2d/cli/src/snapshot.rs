@@ -1,0 +1,391 @@
+//! `e2d snapshot`: arguments and dispatch of the backup commands.
+
+mod catalog;
+mod copy;
+mod delete_branch;
+mod delete_epoch;
+mod drill;
+mod epoch;
+mod export;
+mod histories;
+mod import;
+mod list;
+mod progress;
+mod prune;
+mod rewrap;
+mod save;
+mod save_file;
+mod verify;
+
+pub(super) use catalog::{Catalog, exit_of, open, short_id, store_failure};
+pub use copy::CopyArgs;
+pub(super) use delete_epoch::DeleteEpoch;
+pub(super) use epoch::{EpochFlag, name_epoch};
+pub(super) use export::ExportFlags;
+pub(super) use list::summary;
+pub use save_file::SaveFile;
+
+use super::code::{Code, RunCode};
+use super::exit::Failure;
+use super::output::{Format, print};
+use super::rpc;
+use super::site::{SiteArgs, append_flags, given_flags, is_store_named};
+use camino::Utf8PathBuf;
+use catalog::Item;
+use clap::{Args, Subcommand};
+use e2d_backup::choice::Trust;
+use e2d_core::base::id::Revision;
+use e2d_runtime::config::store::Location;
+use e2d_runtime::config::{self, InvalidConfigError, RawConfig, SiteConfig};
+use e2d_runtime::proto::StatusReply;
+use e2d_terminal::conventions::Flags as _;
+use std::ffi::OsString;
+use std::str::FromStr;
+use tokio::signal::unix::{SignalKind, signal};
+
+/// Minimum length of a snapshot ID prefix.
+const MIN_PREFIX_LEN: usize = 6;
+/// Length of a full snapshot ID.
+const FULL_ID_LEN: usize = 64;
+
+/// Flags that select a node, and optionally override its backup store and keys.
+#[derive(Debug, Clone, Args)]
+pub struct StoreArgs {
+    #[command(flatten)]
+    pub site: SiteArgs,
+    /// Backup store URL [env: `E2D_SNAPSHOT_URL`, default: the node's backup store]
+    #[arg(long, alias = "snapshot-backup-url", value_name = "URL", global = true, help_heading = "Backup options")]
+    snapshot_url: Option<OsString>,
+    /// Backup master key files [env: `E2D_SNAPSHOT_KEY_FILE`]
+    #[arg(long, value_name = "FILE,...", global = true, help_heading = "Backup options")]
+    snapshot_key_file: Option<OsString>,
+    /// Backup passphrase files [env: `E2D_SNAPSHOT_PASSPHRASE_FILE`]
+    #[arg(long, value_name = "FILE,...", global = true, help_heading = "Backup options")]
+    snapshot_passphrase_file: Option<OsString>,
+    /// AWS KMS keys for backups [env: `E2D_SNAPSHOT_KMS_KEY`]
+    #[arg(long, value_name = "ARN,...", global = true, help_heading = "Backup options")]
+    snapshot_kms_key: Option<OsString>,
+    /// Key type that encrypts: file, passphrase or kms [env: `E2D_SNAPSHOT_ENCRYPTION`]
+    #[arg(long, value_name = "TYPE", global = true, help_heading = "Backup options")]
+    snapshot_encryption: Option<OsString>,
+    /// Backup retention policy [env: `E2D_SNAPSHOT_KEEP`]
+    #[arg(long, value_name = "AGE/INTERVAL,...", global = true, help_heading = "Backup options")]
+    snapshot_keep: Option<OsString>,
+    /// Maximum backup age [env: `E2D_SNAPSHOT_RETENTION_TIME`]
+    #[arg(long, value_name = "DURATION", global = true, help_heading = "Backup options")]
+    snapshot_retention_time: Option<OsString>,
+    /// Directory of the etcd and etcdutl binaries [env: `E2D_ETCD_BIN_DIR`, default: `PATH`]
+    #[arg(long, value_name = "DIR", global = true, help_heading = "Backup options")]
+    etcd_bin_dir: Option<OsString>,
+    /// etcd user for --etcd-password-file [env: `E2D_ETCD_USER`, default: root]
+    #[arg(long, value_name = "NAME", global = true, help_heading = "Backup options")]
+    etcd_user: Option<OsString>,
+    /// etcd password files, for imports, drills and key restores [env: `E2D_ETCD_PASSWORD_FILE`]
+    #[arg(long, value_name = "FILE,...", global = true, help_heading = "Backup options")]
+    etcd_password_file: Option<OsString>,
+}
+
+#[derive(Debug, thiserror::Error)]
+#[error("this e2d binary does not support the daemon's backup store {url}")]
+struct UnsupportedStoreError {
+    url: String,
+}
+
+impl StoreArgs {
+    /// Returns whether the command line names the backup store.
+    pub(super) fn has_url_flag(&self) -> bool {
+        self.snapshot_url.is_some()
+    }
+
+    /// Appends these flags to a shell command, so that it selects the same node and backups.
+    pub(super) fn append_to(&self, command: &str) -> String {
+        append_flags(&self.site.append_to(command), self.flags())
+    }
+
+    fn flags(&self) -> impl Iterator<Item = (String, OsString)> {
+        let flags = [
+            ("snapshot-url", &self.snapshot_url),
+            ("snapshot-key-file", &self.snapshot_key_file),
+            ("snapshot-passphrase-file", &self.snapshot_passphrase_file),
+            ("snapshot-kms-key", &self.snapshot_kms_key),
+            ("snapshot-encryption", &self.snapshot_encryption),
+            ("snapshot-keep", &self.snapshot_keep),
+            ("snapshot-retention-time", &self.snapshot_retention_time),
+            ("etcd-bin-dir", &self.etcd_bin_dir),
+            ("etcd-user", &self.etcd_user),
+            ("etcd-password-file", &self.etcd_password_file),
+        ];
+        given_flags(flags)
+    }
+
+    /// Resolves the node's configuration. If no backup store is specified, uses that of the running daemon.
+    pub(super) async fn site(&self) -> Result<SiteConfig, Failure> {
+        let environment: Vec<_> = std::env::vars_os().collect();
+        let flags: Vec<_> = self.site.flags().into_iter().chain(self.flags()).collect();
+        let is_named = is_store_named(&flags, &environment)?;
+        let given = RawConfig::new(flags, environment).read_file().map_err(InvalidConfigError::from)?;
+        let site = config::parse_site(&given)?;
+        super::print_warnings(&given);
+        if is_named {
+            if self.snapshot_url.is_none() {
+                warn_about_other_store(&self.site.socket_path(&site), &site.store).await;
+            }
+            return Ok(site);
+        }
+        match rpc::status(&self.site.socket_path(&site)).await {
+            Ok(reply) => Ok(SiteConfig { store: daemon_store(&reply)?, ..site }),
+            // The daemon is unreachable, so only the configuration is available.
+            Err(_) => Ok(site),
+        }
+    }
+}
+
+/// A file or variable can be outdated, or be overridden in the daemon's unit.
+async fn warn_about_other_store(socket: &camino::Utf8Path, store: &Location) {
+    let reply = tokio::time::timeout(std::time::Duration::from_secs(1), rpc::try_status(socket)).await;
+
+    if let Ok(Ok(reply)) = reply
+        && let Ok(running) = daemon_store(&reply)
+        && !super::doctor::settings::is_same(&running, store)
+    {
+        super::output::note(&format!(
+            "warning: the settings name {store}, but the daemon uses {running}; choose one with --snapshot-url"
+        ));
+    }
+}
+
+/// Returns the daemon's backup store.
+fn daemon_store(reply: &StatusReply) -> Result<Location, Failure> {
+    let Some(info) = &reply.store else { return Ok(Location::None) };
+    Location::parse(&info.url).map_err(|_| {
+        let hint = "use the same e2d version as the daemon, or pass --snapshot-url";
+        Failure::failed_with_hint(UnsupportedStoreError { url: info.url.clone() }, hint).reason(Code::StoreUnsupported)
+    })
+}
+
+/// Selects a snapshot.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum SnapshotRef {
+    /// The latest verified snapshot.
+    Newest,
+    /// The snapshot whose ID starts with these 6 to 64 lowercase hexadecimal digits.
+    Prefix(String),
+}
+
+const FILE_ADVICE: &str = "\n  to write a file, use `e2d snapshot export --to FILE`\
+    \n  to check a file, use `etcdutl snapshot status FILE`\
+    \n  to start a cluster from a file, use `e2d snapshot import FILE`";
+
+impl FromStr for SnapshotRef {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        if matches!(text, "latest" | "newest") {
+            return Ok(Self::Newest);
+        }
+        let prefix = text.to_ascii_lowercase();
+        if (MIN_PREFIX_LEN..=FULL_ID_LEN).contains(&prefix.len()) && prefix.bytes().all(|b| b.is_ascii_hexdigit()) {
+            return Ok(Self::Prefix(prefix));
+        }
+
+        let is_path = text.contains(['.', '/']);
+        let advice = if is_path { FILE_ADVICE } else { "" };
+        Err(format!("expected `latest`, or the first 6 to 64 hexadecimal digits of a snapshot ID{advice}"))
+    }
+}
+
+/// Arguments of `snapshot`.
+#[derive(Debug, Clone, Args)]
+#[command(after_help = "Examples:\n  e2d snapshot save\n  e2d snapshot list --output json\n  \
+    e2d snapshot export latest --to snapshot.db")]
+pub struct SnapshotArgs {
+    #[command(flatten)]
+    pub store: StoreArgs,
+    #[arg(output_flag(), global = true)]
+    pub output: Format,
+    // Parsing `verb` consumes the subcommand's arguments, so this field must come first.
+    #[command(flatten)]
+    pub save_file: SaveFile,
+    #[command(subcommand)]
+    pub verb: SnapshotVerb,
+}
+
+/// Subcommands of `snapshot`.
+#[derive(Debug, Clone, Subcommand)]
+pub enum SnapshotVerb {
+    /// Take and verify a snapshot now
+    #[command(after_help = "Examples:\n  e2d snapshot save\n  e2d snapshot save snapshot.db")]
+    #[command(arg = SaveFile::argument())]
+    Save,
+    /// List the snapshots in the backup store
+    #[command(after_help = "Example:\n  e2d snapshot list")]
+    List,
+    /// Show a snapshot's metadata and verification result
+    #[command(after_help = "Example:\n  e2d snapshot show latest")]
+    Show {
+        /// Snapshot ID or ID prefix, or `latest`
+        #[arg(value_name = "SNAPSHOT", default_value = "latest")]
+        archive: SnapshotRef,
+    },
+    /// Download a snapshot and verify its checksums and database
+    #[command(after_help = "Examples:\n  e2d snapshot verify 4f2a91\n  e2d snapshot verify --drill")]
+    Verify {
+        /// Snapshot ID or ID prefix, or `latest`
+        #[arg(value_name = "SNAPSHOT", default_value = "latest")]
+        archive: SnapshotRef,
+        /// Also run a restore drill (with deltas, for `latest`) and compare the result with the local etcd, if running
+        #[arg(long)]
+        drill: bool,
+    },
+    /// Export a snapshot for etcdutl or Go e2d
+    ///
+    /// A file path receives a plain etcd snapshot. A URL receives a backup that Go e2d can restore.
+    ///
+    /// Without --with-deltas, --revision or --at, the export lacks the changes made after the snapshot was taken.
+    #[command(after_help = "Examples:\n  e2d snapshot export latest --to snapshot.db\n  \
+        e2d snapshot export --with-deltas --to latest.db\n  \
+        e2d snapshot export latest --to s3://backups/go-e2d/")]
+    Export {
+        /// Snapshot ID or ID prefix, or `latest`
+        #[arg(value_name = "SNAPSHOT", default_value = "latest")]
+        archive: SnapshotRef,
+        /// Destination: a new file, `file://DIR/` or `s3://BUCKET/PREFIX/`
+        #[arg(long, value_name = "FILE|URL")]
+        to: Utf8PathBuf,
+    },
+    /// Import a Go e2d or etcdctl snapshot to bootstrap a new cluster
+    ///
+    /// Stop the old cluster permanently first: empty nodes that use the backup store restore the imported snapshot
+    /// immediately. The store must not contain another e2d cluster's lineage or snapshots.
+    ///
+    /// The snapshot may be packed in zip, tar, gzip, zstd, xz, bzip2, zlib or LZW; the content decides.
+    #[command(after_help = "Examples:\n  e2d snapshot import --old-ca-key /etc/kubernetes/etcd/pki/ca.key\n  \
+        e2d snapshot import snapshot.db --snapshot-url s3://backups/new/")]
+    Import {
+        /// Snapshot file or S3 object, or the URL of Go e2d's backups to import the latest [default: the backup store]
+        #[arg(value_name = "SOURCE")]
+        source: Option<String>,
+        /// etcd CA key of the old cluster, to decrypt a Go e2d snapshot [default: the configured `ca-key`]
+        #[arg(long, value_name = "FILE")]
+        old_ca_key: Option<Utf8PathBuf>,
+    },
+    /// Delete backups that are outside the retention policy
+    ///
+    /// The daemon prunes automatically every hour. Backups needed for a restore are kept regardless of age.
+    #[command(after_help = "Example:\n  e2d snapshot prune --snapshot-retention-time 72h --dry-run")]
+    Prune {
+        /// List the expired backups without deleting them
+        #[arg(dry_run_flag(), conflicts_with = "yes")]
+        dry_run: bool,
+        /// Confirm the deletion
+        #[arg(yes_flag())]
+        yes: bool,
+    },
+    /// Rotate the backup master key by re-encrypting all data keys
+    ///
+    /// List the new master key first, then the old ones. This covers the backup store and the configured replica.
+    /// Backup data is not rewritten. After a successful run, the old master keys are no longer needed.
+    #[command(after_help = "Example:\n  e2d snapshot rewrap --snapshot-key-file new.key,old.key")]
+    Rewrap,
+    /// Copy the backups to a replica once
+    ///
+    /// Copies and verifies the snapshots and deltas that the replica lacks, and deletes nothing. An interrupted copy
+    /// resumes when you repeat the command. `e2d run --snapshot-replica-url` does the same continuously.
+    #[command(after_help = "Example:\n  e2d snapshot copy --to s3://backups/replica/")]
+    Copy(Box<CopyArgs>),
+}
+
+impl SnapshotArgs {
+    /// Runs the subcommand and prints its result.
+    pub fn execute(&self) -> Result<(), Failure> {
+        self.execute_with(&ExportFlags::default(), EpochFlag::default(), DeleteEpoch::default())
+    }
+
+    /// Runs an `e2d snapshot` subcommand and prints its result. `export_flags` and `epoch` are flags of `export`, and
+    /// `delete` is one of `prune`.
+    ///
+    /// Saving to the backup store is a request to the leader's daemon. Everything else runs in this process, where
+    /// SIGINT or SIGTERM cancels it and removes its temporary files.
+    pub(super) fn execute_with(
+        &self,
+        export_flags: &ExportFlags,
+        epoch: EpochFlag,
+        delete: DeleteEpoch,
+    ) -> Result<(), Failure> {
+        let saves_to_store = matches!(self.verb, SnapshotVerb::Save) && self.save_file.0.is_none();
+        if saves_to_store {
+            return save::save(&self.store.site, self.output);
+        }
+
+        until_interrupted(async {
+            // The node's settings, including its backup store and master keys.
+            let site = self.store.site().await?;
+
+            match &self.verb {
+                SnapshotVerb::Save => match &self.save_file.0 {
+                    Some(file) => save_file::save(&site, file, self.output).await,
+                    // Not reached: without a file, the daemon has handled the command above.
+                    None => Ok(()),
+                },
+                SnapshotVerb::List => {
+                    let catalog = Catalog::open(&site).await?;
+                    print(&list::list(&catalog, self.output)?)
+                }
+                SnapshotVerb::Show { archive } => {
+                    let catalog = Catalog::open(&site).await?;
+                    let snapshot = catalog.find(archive, Trust::PreferVerified)?;
+                    print(&list::show(snapshot, self.output)?)
+                }
+                SnapshotVerb::Verify { archive, drill } => {
+                    let catalog = Catalog::open(&site).await?;
+                    let snapshot = catalog.find(archive, Trust::PreferVerified)?;
+
+                    // A drill is a trial restore. Like a real one, it replays deltas only for `latest`. Revision 0
+                    // means the snapshot alone.
+                    let replay_until = match (archive, snapshot) {
+                        (SnapshotRef::Newest, Item::Good(listed)) => catalog.contents.reachable_revision(listed),
+                        _ => Revision(0),
+                    };
+                    let drill_revision = drill.then_some(replay_until);
+                    verify::verify(&catalog, snapshot, &site, drill_revision, self.output).await
+                }
+                SnapshotVerb::Export { archive, to } => {
+                    let catalog = Box::pin(export_flags.point.selector(archive).open(&site, epoch)).await?;
+                    Box::pin(export::export(self, &site, &catalog, archive, export_flags, to)).await
+                }
+                SnapshotVerb::Import { source, old_ca_key } => {
+                    import::import(&site, source.as_deref(), old_ca_key.as_deref(), self.output).await
+                }
+                SnapshotVerb::Prune { yes, dry_run } => prune::prune(&site, delete, *yes, *dry_run, self.output).await,
+                SnapshotVerb::Rewrap => Box::pin(rewrap::rewrap_all(&self.store.site, site, self.output)).await,
+                SnapshotVerb::Copy(args) => Box::pin(args.copy(&self.store.site, &site, self.output)).await,
+            }
+        })
+    }
+}
+
+#[derive(Debug, thiserror::Error)]
+#[error("the command was stopped by a signal")]
+struct InterruptedError;
+
+/// Runs a command until it finishes or is interrupted. Dropping the command removes its temporary files.
+pub(super) fn until_interrupted<T>(command: impl Future<Output = Result<T, Failure>>) -> Result<T, Failure> {
+    let internal = |error| Failure::failed(error).reason(RunCode::InternalError);
+    rpc::block_on(async {
+        let mut term = signal(SignalKind::terminate()).map_err(internal)?;
+        let mut int = signal(SignalKind::interrupt()).map_err(internal)?;
+        tokio::select! {
+            done = command => done,
+            _ = term.recv() => Err(Failure::failed(InterruptedError).reason(Code::Interrupted)),
+            _ = int.recv() => Err(Failure::failed(InterruptedError).reason(Code::Interrupted)),
+        }
+    })
+}
+
+/// Returns the directory for temporary databases: the node's state directory if it exists, otherwise the system's
+/// temporary directory.
+pub(super) fn scratch_dir(site: &SiteConfig) -> Utf8PathBuf {
+    let state_dir = e2d_etcd::datadir::state_dir(&site.data_dir);
+    let temporary = || Utf8PathBuf::from_path_buf(std::env::temp_dir()).unwrap_or_else(|_| "/tmp".into());
+    if state_dir.is_dir() { state_dir } else { temporary() }
+}

@@ -1,0 +1,240 @@
+//! Raw configuration input: flags, environment variables and the file.
+//!
+//! The first of these sources that sets a key wins, and lists are not merged. An empty variable counts as unset,
+//! because environment files often contain `E2D_X=`. An unknown `E2D_*` variable is only a warning, so that a node
+//! still starts after an upgrade or a rollback.
+
+use super::error::{ConfigError, InvalidConfigError, Origin, ValueError, Warning};
+use super::file::{ConfigFile, Entry};
+use super::key::{Decl, Key, Shape};
+use super::keys;
+use super::suspicious;
+use e2d_terminal::spelling;
+use std::ffi::{OsStr, OsString};
+use std::path::Path;
+
+const PREFIX: &str = "E2D_";
+
+/// The unparsed flags, environment variables and configuration file. They may contain secrets, so this type does not
+/// implement `Debug`.
+#[derive(Clone, Default)]
+pub struct RawConfig {
+    flags: Vec<(String, OsString)>,
+    variables: Vec<(OsString, OsString)>,
+    /// The `ETCDCTL_*` variables, which only the agent reads.
+    etcdctl: Vec<(OsString, OsString)>,
+    file: Option<ConfigFile>,
+    aws_warnings: Vec<Warning>,
+    /// About etcd's own variables, which matter only to `e2d run`.
+    pub(super) etcd_warnings: Vec<Warning>,
+}
+
+/// The unparsed values of one key, each with its origin. Never empty.
+pub(super) type RawValues = Vec<(String, Origin)>;
+
+impl RawConfig {
+    /// Collects the flags, each under the name or alias that was used and without dashes, and the `E2D_*` variables.
+    pub fn new(
+        flags: impl IntoIterator<Item = (String, OsString)>,
+        environment: impl IntoIterator<Item = (OsString, OsString)>,
+    ) -> Self {
+        let ours = |name: &OsStr| name.as_encoded_bytes().starts_with(PREFIX.as_bytes());
+        let (mut variables, others): (Vec<_>, Vec<_>) =
+            environment.into_iter().partition(|(name, value)| ours(name) && !value.is_empty());
+        variables.sort();
+        let aws_warnings = others.iter().filter_map(|(name, value)| suspicious::cloud_variable(name, value)).collect();
+        let etcd_warnings = others.iter().filter_map(|(name, _)| suspicious::etcd_variable(name)).collect();
+
+        let mut etcdctl = others;
+        etcdctl.retain(|(name, value)| name.as_encoded_bytes().starts_with(b"ETCDCTL_") && !value.is_empty());
+        Self { flags: flags.into_iter().collect(), variables, etcdctl, file: None, aws_warnings, etcd_warnings }
+    }
+
+    /// Adds a configuration file.
+    #[must_use]
+    pub fn with_file(self, file: ConfigFile) -> Self {
+        Self { file: Some(file), ..self }
+    }
+
+    /// Reads the configuration file that `--config` or `E2D_CONFIG` names, if any.
+    pub fn read_file(self) -> Result<Self, ConfigError> {
+        match self.parse_outside_file(&keys::CONFIG)? {
+            None => Ok(self),
+            Some((path, _)) => Ok(self.with_file(ConfigFile::read(Path::new(path.as_str()))?)),
+        }
+    }
+
+    /// Parses one key from the flags and the environment only.
+    fn parse_outside_file<T>(&self, key: &'static Key<T>) -> Result<Option<(T, Origin)>, ConfigError> {
+        let Some((text, origin)) =
+            self.flag_or_variable_values(&key.decl)?.and_then(|values| values.into_iter().next())
+        else {
+            return Ok(None);
+        };
+        match (key.parse)(&text) {
+            Ok(value) => Ok(Some((value, origin))),
+            Err(fault) => Err(ConfigError::of(&key.decl, origin, &text, fault)),
+        }
+    }
+
+    /// Returns the values of `key` from the highest-precedence source that sets it.
+    pub(super) fn raw_values(&self, key: &'static Decl, entries: &[Entry]) -> Result<Option<RawValues>, ConfigError> {
+        if let Some(raw) = self.flag_or_variable_values(key)? {
+            return Ok(Some(raw));
+        }
+        let Some(entry) = entries.iter().find(|entry| entry.key.name == key.name) else {
+            return Ok(None);
+        };
+        match &entry.values {
+            Ok(values) => {
+                let raw = values.iter().map(|text| (text.clone(), entry.origin.clone())).collect();
+                Ok(Some(split(key, &raw)))
+            }
+            Err((shown, reason)) => Err(ConfigError::of(key, entry.origin.clone(), shown, ValueError::new(*reason))),
+        }
+    }
+
+    /// Returns the file's entries, and an error for each unknown key. Both are empty without a file.
+    pub(super) fn entries(&self) -> Result<(Vec<Entry>, Vec<ConfigError>), ConfigError> {
+        self.file.as_ref().map_or(Ok((Vec::new(), Vec::new())), ConfigFile::entries)
+    }
+
+    /// Returns a warning for each effective value that is probably a mistake.
+    pub fn suspicious_values(&self) -> Vec<Warning> {
+        let (entries, _) = self.entries().unwrap_or_default();
+        let mut warnings = Vec::new();
+        for key in keys::known() {
+            let mut values = self.raw_values(key, &entries).ok().flatten().unwrap_or_default();
+            // Every command prints these warnings, and etcdctl's variables may not be meant for e2d.
+            values.retain(|(_, origin)| !matches!(origin, Origin::Variable(name) if !name.starts_with(PREFIX)));
+            warnings.extend(values.iter().filter_map(|(text, origin)| suspicious::setting(key, text, origin)));
+        }
+        warnings.extend_from_slice(&self.aws_warnings);
+        warnings
+    }
+
+    /// Returns a warning for each `E2D_*` variable that matches no key.
+    pub(super) fn unknown_variables(&self) -> Vec<Warning> {
+        let known: Vec<String> = keys::known().flat_map(Decl::variables).collect();
+        // The shared prefix would make any two short names look alike.
+        let suffixes = || known.iter().filter_map(|variable| variable.strip_prefix(PREFIX));
+
+        let names = self.variables.iter().map(|(name, _)| name.to_string_lossy());
+        names
+            .filter(|name| !known.iter().any(|variable| variable == name))
+            .map(|name| Warning {
+                message: format!(
+                    "unknown environment variable {:?} is ignored",
+                    name.chars().take(80).collect::<String>()
+                ),
+                hint: match spelling::nearest(name.trim_start_matches(PREFIX), suffixes()) {
+                    Some(near) => format!("did you mean {PREFIX}{near}?"),
+                    None => "unset it if it was meant for e2d".into(),
+                },
+            })
+            .collect()
+    }
+
+    /// Returns a warning for each `ETCDCTL_*` variable that would change how etcdctl connects, but not the agent.
+    pub(super) fn ignored_etcdctl_variables(&self) -> Vec<Warning> {
+        const PREFIXES: [&str; 4] = ["ETCDCTL_INSECURE", "ETCDCTL_DISCOVERY", "ETCDCTL_KEEPALIVE", "ETCDCTL_AUTH"];
+        let hint = "unset it; `e2d agent --help` lists the supported variables";
+
+        let names = self.etcdctl.iter().map(|(name, _)| name.to_string_lossy());
+        let ignored = names.filter(|name| PREFIXES.iter().any(|prefix| name.starts_with(prefix)));
+        ignored.map(|name| Warning { message: format!("variable {name} is ignored"), hint: hint.into() }).collect()
+    }
+
+    /// Treats keys that only the command `owner` has as unknown: an error in the file, and a warning as a variable.
+    pub fn check_unused(
+        &self,
+        unused: impl Iterator<Item = &'static Decl>,
+        owner: &str,
+    ) -> Result<Vec<Warning>, InvalidConfigError> {
+        let (entries, _) = self.entries()?;
+        let hint = || format!("remove it; only `{owner}` has this setting");
+
+        let mut problems = Vec::new();
+        let mut warnings = Vec::new();
+        for key in unused {
+            if let Some(entry) = entries.iter().find(|entry| entry.key.name == key.name) {
+                let name = format!("{:?}", key.name);
+                problems.push(ConfigError::UnknownKey { name, origin: entry.origin.clone(), hint: hint() });
+            }
+            for name in key.variables().filter(|name| self.variables.iter().any(|(set, _)| set == name.as_str())) {
+                warnings.push(Warning { message: format!("variable {name} is ignored"), hint: hint() });
+            }
+        }
+
+        if problems.is_empty() { Ok(warnings) } else { Err(InvalidConfigError { problems }) }
+    }
+
+    /// Returns whether a flag, an `E2D_*` variable or the file sets one of these keys.
+    pub fn sets_any(&self, mut keys: impl Iterator<Item = &'static Decl>) -> bool {
+        let own = Self { etcdctl: Vec::new(), ..self.clone() };
+        let (entries, _) = own.entries().unwrap_or_default();
+        keys.any(|key| !matches!(own.raw_values(key, &entries), Ok(None)))
+    }
+
+    fn flag_or_variable_values(&self, key: &'static Decl) -> Result<Option<RawValues>, ConfigError> {
+        let mut found = Vec::new();
+        for name in key.flags() {
+            for (_, value) in self.flags.iter().filter(|(flag, _)| flag == name) {
+                found.push((text(key, value, Origin::Flag(name.to_owned()))?, Origin::Flag(name.to_owned())));
+            }
+        }
+        if !found.is_empty() {
+            return check_conflicts(key, found).map(|values| Some(split(key, &values)));
+        }
+        for name in key.variables() {
+            if let Some((_, value)) = self.variables.iter().find(|(variable, _)| variable == name.as_str()) {
+                found.push((text(key, value, Origin::Variable(name.clone()))?, Origin::Variable(name)));
+            }
+        }
+
+        if found.is_empty()
+            && let Some(name) = keys::agent::etcdctl_variable(key)
+            && let Some((_, value)) = self.etcdctl.iter().find(|(variable, _)| variable == name.as_str())
+        {
+            found.push((text(key, value, Origin::Variable(name.clone()))?, Origin::Variable(name)));
+        }
+
+        if found.is_empty() { Ok(None) } else { check_conflicts(key, found).map(|values| Some(split(key, &values))) }
+    }
+}
+
+fn text(key: &'static Decl, value: &OsStr, origin: Origin) -> Result<String, ConfigError> {
+    match value.to_str() {
+        Some(text) => Ok(text.to_owned()),
+        None => Err(ConfigError::of(key, origin, &value.to_string_lossy(), ValueError::new("not UTF-8"))),
+    }
+}
+
+/// Rejects a single-valued key that is set more than once with different values, for example through an alias.
+fn check_conflicts(key: &'static Decl, values: RawValues) -> Result<RawValues, ConfigError> {
+    let differs = values.iter().find(|(text, _)| *text != values[0].0);
+    match differs {
+        Some((_, second)) if !key.is_list() => {
+            Err(ConfigError::Conflict { key, first: values[0].1.clone(), second: second.clone() })
+        }
+        _ => Ok(values),
+    }
+}
+
+/// Splits list values into items. Empty items are dropped, so that a trailing comma is harmless. If all items are
+/// empty, they are kept, so that the key's parser rejects them.
+fn split(key: &'static Decl, values: &RawValues) -> RawValues {
+    let separate = |(text, origin): &(String, Origin)| -> RawValues {
+        let items: Vec<&str> = match (key.shape, origin) {
+            (Shape::Commas, _) => text.split(',').map(str::trim).collect(),
+            (Shape::Words, Origin::Variable(_)) => text.split_whitespace().collect(),
+            _ => vec![text.as_str()],
+        };
+        items.into_iter().map(|item| (item.to_owned(), origin.clone())).collect()
+    };
+    let items: RawValues = values.iter().flat_map(separate).collect();
+    if !key.is_list() || items.iter().all(|(text, _)| text.is_empty()) {
+        return items;
+    }
+    items.into_iter().filter(|(text, _)| !text.is_empty()).collect()
+}

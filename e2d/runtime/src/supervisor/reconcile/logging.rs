@@ -1,0 +1,133 @@
+//! Writes the decision log, and logs waits when they change.
+
+use super::Reconciler;
+use crate::code::Code;
+use crate::node::journal::{Entry, Journal, Topic};
+use crate::proto::StatusReply;
+use crate::status::notes::Notes;
+use crate::status::stall::{Stall, StallTimer};
+use crate::status::waits::explain;
+use camino::Utf8Path;
+use e2d_core::base::code::Code as CoreCode;
+use e2d_core::decision::action::Kind;
+use e2d_core::decision::report::{Line, Report};
+use e2d_core::plan::Verdict;
+
+/// The decision log, and the state that keeps repeats out of it.
+pub(super) struct DecisionLog {
+    journal: Journal,
+    notes: Notes,
+    stall: StallTimer,
+    /// The plan that was last logged.
+    last_plan: Vec<(&'static str, Summary)>,
+    /// Whether the last write failed.
+    is_failing: bool,
+}
+
+impl DecisionLog {
+    pub(super) fn new(state_dir: &Utf8Path) -> Self {
+        Self {
+            journal: Journal::new(state_dir),
+            notes: Notes::default(),
+            stall: StallTimer::default(),
+            last_plan: Vec::new(),
+            is_failing: false,
+        }
+    }
+}
+
+/// A verdict without its countdowns, counts and error text.
+#[derive(Debug, PartialEq, Eq)]
+enum Summary {
+    Idle,
+    Wait { code: CoreCode, subject: String },
+    Act(Kind),
+}
+
+fn summarize(line: &Line) -> (&'static str, Summary) {
+    let summary = match &line.verdict {
+        Verdict::Idle => Summary::Idle,
+        Verdict::Wait(reason) => Summary::Wait { code: reason.code(), subject: reason.subject() },
+        Verdict::Act(action) => Summary::Act(action.kind()),
+    };
+    (line.decision, summary)
+}
+
+impl Reconciler {
+    /// Appends an entry to the decision log.
+    pub(super) fn record(&mut self, decision: &str, act: String, outcome: String, reason: Option<String>) {
+        self.record_with_topic(None, decision, act, outcome, reason);
+    }
+
+    pub(super) fn record_with_topic(
+        &mut self,
+        topic: Option<Topic>,
+        decision: &str,
+        act: String,
+        outcome: String,
+        reason: Option<String>,
+    ) {
+        let reasons = reason.into_iter().collect();
+        let entry = Entry { at: jiff::Timestamp::now(), decision: decision.to_owned(), act, outcome, reasons };
+        // A slow disk must not block gossip, which shares this Tokio worker thread.
+        let written = tokio::task::block_in_place(|| self.log.journal.append(&entry, topic));
+        // Warn only once: on a full disk, every write fails.
+        if let Err(error) = &written
+            && !self.log.is_failing
+        {
+            tracing::warn!(%error, reason = %Code::LocalWriteFailed, "failed to write the decision log");
+        }
+        self.log.is_failing = written.is_err();
+    }
+
+    pub(super) fn log_stall(&mut self, status: &StatusReply) {
+        let Some(Stall { problem, hint }) = self.log.stall.observe(status, self.world.now) else { return };
+        tracing::warn!(
+            cause = problem.message,
+            hint,
+            next = problem.next,
+            reason = %problem.reason,
+            "this node is still not serving"
+        );
+    }
+
+    /// Logs the plan's waits if its summary has changed.
+    pub(super) fn log_waits(&mut self, report: &Report) {
+        let plan: Vec<_> = report.lines.iter().map(summarize).collect();
+        let has_changed = plan != self.log.last_plan;
+        for note in self.log.notes.next(&self.world, report, has_changed) {
+            // A note only aids display, and `record` reports an unwritable log.
+            let _ = tokio::task::block_in_place(|| self.log.journal.append_note(note));
+        }
+        if !has_changed {
+            return;
+        }
+
+        self.log.last_plan = plan;
+        tracing::debug!(plan = %report, "plan");
+        for Line { decision, verdict } in &report.lines {
+            if let Verdict::Wait(reason) = verdict {
+                let (code, message) = explain(&self.world, reason);
+                tracing::info!(waits = format!("{decision}: {message}"), reason = %code, "waiting");
+                let topic = Topic::of_wait(&self.world, reason);
+                self.record_with_topic(topic, decision, message, "waits".to_owned(), Some(code));
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use e2d_core::base::id::MemberId;
+    use e2d_core::decision::reason::Reason;
+
+    #[test]
+    fn wait_summary_changes_only_with_code_or_subject() {
+        let wait = |reason| summarize(&Line { decision: "promote", verdict: Verdict::Wait(reason) });
+        let lag = |member, behind| wait(Reason::CatchingUp { member: MemberId(member), behind });
+        assert_eq!(lag(1, 500), lag(1, 20));
+        assert_ne!(lag(1, 500), lag(2, 500));
+        assert_ne!(lag(1, 500), wait(Reason::Alive(MemberId(1))));
+    }
+}

@@ -1,0 +1,109 @@
+//! Runs the steps of the schedule, one at a time, and applies their results.
+
+use super::Reconciler;
+use crate::code::Code;
+use crate::node::journal::Topic;
+use crate::status::waits;
+use crate::supervisor::event::{Event, StepOutcome};
+use e2d_core::base::time::Moment;
+use e2d_core::decision::step::{NewBranch, Step, Wait};
+use e2d_core::observe::Process;
+use e2d_core::state::branches::Origin;
+use std::mem::discriminant;
+
+/// The name of these steps in the decision log.
+const DECISION: &str = "branch";
+
+#[derive(Default)]
+pub(super) struct Steps {
+    is_busy: bool,
+    /// What the last schedule waits for.
+    pub(super) waits: Vec<Wait>,
+}
+
+impl Steps {
+    pub(super) fn is_active(&self) -> bool {
+        self.is_busy
+    }
+}
+
+impl Reconciler {
+    /// Logs a schedule's new waits, and starts its step unless one is running.
+    pub(super) fn follow_schedule(&mut self, step: Option<Step>, waits: &[Wait]) {
+        let previous = std::mem::replace(&mut self.steps.waits, waits.to_vec());
+        let is_new = |wait: &&Wait| previous.iter().all(|logged| discriminant(logged) != discriminant(wait));
+
+        // A failed step has its own entry.
+        for wait in waits.iter().filter(is_new).filter(|wait| !matches!(wait, Wait::Backoff { .. })) {
+            let code = waits::code_of(wait);
+            tracing::info!(waits = format!("{DECISION}: {wait}"), reason = %code, "waiting");
+            self.record(DECISION, wait.to_string(), "waits".to_owned(), Some(code));
+        }
+
+        let Some(step) = step.filter(|_| !self.steps.is_busy && !self.service.reexec) else { return };
+        tracing::info!(decision = DECISION, act = %step, "starting action");
+        self.steps.is_busy = true;
+
+        let (executor, world) = (self.executor.clone(), self.world.clone());
+        tokio::spawn(async move {
+            let outcome = Box::new(executor.apply_step(&step, &world).await);
+            let _ = executor.events().send(Event::StepDone { step: Box::new(step), at: world.now, outcome }).await;
+        });
+    }
+
+    pub(super) fn on_step_done(&mut self, step: &Step, started_at: Moment, outcome: Result<StepOutcome, String>) {
+        self.steps.is_busy = false;
+        self.log_step(step, outcome.as_ref().err());
+
+        let is_same_etcd = matches!(self.world.etcd.process, Process::Running { since, .. } if since <= started_at);
+        match (step, outcome) {
+            (_, Ok(StepOutcome::Compared(comparison))) if is_same_etcd => {
+                self.world.on_backups_compared(comparison, started_at);
+            }
+            (Step::BeginBranch(new), Ok(StepOutcome::BranchBegun(record))) => {
+                self.world.on_branch_begun(&new.branch, record);
+                self.store_polling.invalidate();
+                if new.branch.is_fork() {
+                    report_fork(new);
+                }
+            }
+            (Step::BeginBranch(_), Err(error)) => self.world.on_branch_refused(error),
+            (_, outcome) => self.world.on_step_done(outcome.map(drop)),
+        }
+
+        // Even a failed write of the lineage object may have landed.
+        if matches!(step, Step::Action(_)) {
+            self.world.store_is_outdated = true;
+            self.store_polling.invalidate();
+        }
+    }
+
+    /// An outage of etcd or of the store has its own warning, and the status shows a step that keeps failing.
+    fn log_step(&mut self, step: &Step, error: Option<&String>) {
+        if let Some(error) = error {
+            tracing::info!(act = %step, error, "action failed; retrying");
+        }
+
+        let is_routine = match step {
+            Step::BeginBranch(new) => !new.branch.is_fork(),
+            other => *other == Step::CompareBackups,
+        };
+        let topic = is_routine.then_some(Topic::RoutineAction);
+        let reason = error.map(|_| e2d_agent::Code::BackupPending.to_string());
+        let message = error.map_or("done", String::as_str).to_owned();
+        self.record_with_topic(topic, DECISION, step.to_string(), message, reason);
+    }
+}
+
+fn report_fork(NewBranch { branch, record, .. }: &NewBranch) {
+    let displaced = record.live(branch.epoch, branch.cluster).map_or(0, |live| live.id.0);
+    let hint =
+        format!("the other history is kept; `e2d snapshot export --branch {displaced} --at now --to FILE` reads it");
+
+    let (reason, branch, origin) = (Code::ContinuityLost, branch.id, branch.origin);
+    if origin == Origin::Reclaimed {
+        tracing::warn!(%branch, hint, %reason, "took the backups back from a copy of this cluster");
+    } else {
+        tracing::warn!(%branch, hint, %reason, "etcd did not continue the backups; began a new history");
+    }
+}
