@@ -3,12 +3,10 @@
 use super::exit::{Exit, Failure};
 use super::{RunArgs, logging, run};
 use camino::Utf8Path;
-use clap::{ArgMatches, Command};
+use clap::{ArgMatches, Args, Command, FromArgMatches};
 use e2d_core::base::code::Code as CoreCode;
 use e2d_runtime::config::key::{Decl, Sources};
 use e2d_runtime::config::{self, InvalidConfigError, keys};
-
-pub(super) const NAME: &str = "agent";
 
 const HELP: &str = "\
 Each flag has an environment variable and a file key, such as --cacert, E2D_CACERT and cacert.
@@ -22,41 +20,59 @@ fn settings() -> impl Iterator<Item = Decl> {
     keys::agent::all().filter(|key| key.places != Sources::FlagOnly)
 }
 
-pub(super) fn command() -> Command {
-    let flags = settings().map(|key| {
-        let flag = run::flag(&key, key.name);
-        match keys::agent::etcdctl_variable(&key) {
-            Some(variable) => flag.long_help(format!("{}\n[env: {variable}]", key.long_help())),
-            None => flag,
+/// The flags of `e2d agent`, which are built from the configuration keys like those of `e2d run`.
+#[derive(Debug)]
+pub struct AgentArgs(RunArgs);
+
+impl Args for AgentArgs {
+    fn augment_args(command: Command) -> Command {
+        let flags = settings().map(|key| {
+            let flag = run::flag(&key, key.name);
+            match keys::agent::etcdctl_variable(&key) {
+                Some(variable) => flag.long_help(format!("{}\n[env: {variable}]", key.long_help())),
+                None => flag,
+            }
+        });
+        command.args(flags).after_help(HELP)
+    }
+
+    fn augment_args_for_update(command: Command) -> Command {
+        Self::augment_args(command)
+    }
+}
+
+impl FromArgMatches for AgentArgs {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
+        let mut flags = Vec::new();
+        for key in settings() {
+            flags.extend(run::value(matches, key.name).map(|value| (key.name.to_owned(), value.clone())));
         }
-    });
-    Command::new(NAME).about("Continuously back up an etcd that e2d does not run").args(flags).after_help(HELP)
+        Ok(Self(RunArgs { flags }))
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
+        *self = Self::from_arg_matches(matches)?;
+        Ok(())
+    }
 }
 
-pub(super) fn flags(matches: &ArgMatches) -> RunArgs {
-    let mut flags = Vec::new();
-    for key in settings() {
-        flags.extend(run::value(matches, key.name).map(|value| (key.name.to_owned(), value.clone())));
+impl AgentArgs {
+    pub(super) fn execute(&self, verbose: bool) -> Result<(), Failure> {
+        let given = self.0.raw_config(verbose, std::env::vars_os()).read_file().map_err(InvalidConfigError::from)?;
+        let (mut config, warnings) = config::parse_agent(&given)?;
+        logging::start(config.log);
+        super::log_each(&warnings);
+
+        let site = &mut config.site;
+        site.data_dir = camino::absolute_utf8(&site.data_dir).map_err(Failure::failed)?;
+        check_data_dir(&site.data_dir)?;
+        let (_, _lock) = e2d_runtime::supervisor::prepare_state_dir(
+            &site.data_dir,
+            e2d_runtime::node::disk::store_dir(&site.store),
+        )?;
+
+        e2d_runtime::agent::run(config)
     }
-    if matches.get_flag(keys::VERBOSE.decl.name) {
-        flags.push((keys::VERBOSE.decl.name.to_owned(), "true".into()));
-    }
-    RunArgs { flags }
-}
-
-pub(super) fn execute(args: &RunArgs) -> Result<(), Failure> {
-    let given = args.raw_config(false, std::env::vars_os()).read_file().map_err(InvalidConfigError::from)?;
-    let (mut config, warnings) = config::parse_agent(&given)?;
-    logging::start(config.log);
-    super::log_each(&warnings);
-
-    let site = &mut config.site;
-    site.data_dir = camino::absolute_utf8(&site.data_dir).map_err(Failure::failed)?;
-    check_data_dir(&site.data_dir)?;
-    let (_, _lock) =
-        e2d_runtime::supervisor::prepare_state_dir(&site.data_dir, e2d_runtime::node::disk::store_dir(&site.store))?;
-
-    e2d_runtime::agent::run(config)
 }
 
 /// Refuses the data directory of etcd or `e2d run`, and any directory inside one.

@@ -37,7 +37,7 @@ pub struct WaitArgs {
     pub output: Format,
 }
 
-pub(super) fn parse_timeout(text: &str) -> Result<Duration, String> {
+pub fn parse_timeout(text: &str) -> Result<Duration, String> {
     duration::at_least(Duration::from_secs(1), text)
         .map_err(|fault| format!("{}; expected a duration from 1s to 365d, such as 90s or 30m", fault.reason))
 }

@@ -1,9 +1,10 @@
 //! `e2d completions`.
 
-use super::Root;
+use super::Cli;
 use super::exit::Failure;
 use super::output;
 use clap::Args;
+use clap::CommandFactory as _;
 use clap_complete::Shell;
 
 /// Arguments of `completions`.
@@ -19,7 +20,7 @@ impl CompletionsArgs {
     /// Prints the script.
     pub fn execute(&self) -> Result<(), Failure> {
         let mut script = Vec::new();
-        clap_complete::generate(self.shell, &mut Root::command(), "e2d", &mut script);
+        clap_complete::generate(self.shell, &mut Cli::command(), "e2d", &mut script);
         output::print(&String::from_utf8_lossy(&script))
     }
 }

@@ -1,12 +1,12 @@
 //! `e2d defrag`: defragments etcd members, one at a time.
 
 use super::exit::Failure;
+use super::member_names::MemberRef;
 use super::output::print;
 use super::progress::Progress;
 use super::rpc;
 use super::site::SiteArgs;
 use clap::Args;
-use e2d_core::base::id::MemberId;
 use e2d_runtime::admin::Target;
 use e2d_runtime::proto::{DefragmentRequest, StatusRequest};
 use indicatif::BinaryBytes;
@@ -22,14 +22,14 @@ pub struct DefragArgs {
     pub site: SiteArgs,
     /// Defragment only this member, by name or ID
     #[arg(value_name = "MEMBER")]
-    pub member: Option<MemberId>,
+    pub member: Option<MemberRef>,
 }
 
 impl DefragArgs {
     /// Defragments one member, or each in turn.
     pub fn execute(&self) -> Result<(), Failure> {
-        let members = if let Some(member) = self.member {
-            vec![member.to_string()]
+        let members = if let Some(member) = &self.member {
+            vec![member.resolve(&self.site)?.to_string()]
         } else {
             let request = Target::Leader.request(StatusRequest {});
             let mut status = rpc::call(&self.site, async |mut client| client.status(request).await)?;

@@ -15,7 +15,7 @@ use e2d_runtime::diagnostics::doctor::{self, Check, Status};
 use e2d_terminal::conventions::Flags as _;
 use e2d_terminal::doctor::CheckReport;
 
-pub(super) const HELP: &str = "Accepts the flags, environment variables and configuration file of `e2d run`. Run it as \
+pub const HELP: &str = "Accepts the flags, environment variables and configuration file of `e2d run`. Run it as \
     the daemon's user, before or after the first start. It writes and removes a probe object in the backup store and a \
     temporary file on the data disk. Exits with 1 if a check fails, or if this node's cluster is unavailable.\n\n\
     If no backup store is set, it checks that of the running daemon. It warns if the daemon has another store or \

@@ -3,8 +3,9 @@
 use super::code::{Code, RunCode, failure};
 use super::exit::{Exit, Failure};
 use super::output;
-use super::{Root, RunArgs, run};
+use super::{Cli, RunArgs, run};
 use camino::Utf8PathBuf;
+use clap::CommandFactory as _;
 use clap::{Args, Subcommand};
 use e2d_runtime::config::key::{Default, Shape, Sources, Support};
 use e2d_runtime::config::{iam, keys, reference};
@@ -82,7 +83,7 @@ impl GenerateArgs {
             GenerateVerb::Keys => output::print(&format!("{:#}\n", table())),
             GenerateVerb::Man { dir } => {
                 fs_err::create_dir_all(dir).map_err(failure(RunCode::LocalWriteFailed))?;
-                clap_mangen::generate_to(Root::command(), dir).map_err(failure(RunCode::LocalWriteFailed))
+                clap_mangen::generate_to(Cli::command(), dir).map_err(failure(RunCode::LocalWriteFailed))
             }
         }
     }
@@ -91,7 +92,7 @@ impl GenerateArgs {
 /// Returns `docs/reference/e2d.md`, which links to the configuration reference for the flags of `run`.
 fn command_reference() -> String {
     let link = "See the [configuration reference](configuration.md) for all flags.";
-    e2d_terminal::reference::markdown(Root::command().mut_subcommands(|command| {
+    e2d_terminal::reference::markdown(Cli::command().mut_subcommands(|command| {
         if command.get_name() == "run" { command.mut_args(run::hide_in_help).after_help(link) } else { command }
     }))
 }

@@ -60,12 +60,12 @@ impl ReleaseArgs {
     }
 }
 
-fn parse_duration(text: &str) -> Result<Duration, String> {
+pub fn parse_duration(text: &str) -> Result<Duration, String> {
     let span = duration::at_least(Duration::from_mins(1), text);
     span.map_err(|fault| format!("{}; expected a duration from 1m to 365d", fault.reason))
 }
 
-fn parse_reason(text: &str) -> Result<String, String> {
+pub fn parse_reason(text: &str) -> Result<String, String> {
     match text.trim() {
         "" => Err("must not be empty".into()),
         text if text.chars().count() > MAX_REASON => Err(format!("must be at most {MAX_REASON} characters")),

@@ -2,11 +2,12 @@
 //!
 //! The binary executes itself again with the service's environment, from which the cloud SDKs read their credentials.
 
+use super::Cli;
 use super::code::Code;
 use super::exit::{Exit, Failure};
 use super::output::note;
-use super::root::Root;
 use clap::ArgMatches;
+use clap::CommandFactory as _;
 use e2d_runtime::config::key::Decl;
 use e2d_runtime::config::keys;
 use e2d_terminal::installed::{self, SUPERVISOR_UNIT, Selection, Service, UNIT_VARIABLE};
@@ -29,7 +30,7 @@ const RUNUSER: &str = "/usr/sbin/runuser";
 /// Replaces this process if the command is to use an installed service. Only the `e2d` binary may call this.
 pub fn adopt_installed_service(arguments: &[OsString]) -> Result<(), Failure> {
     // `execute` reports a usage error.
-    let mut root = Root::command();
+    let mut root = Cli::command();
     let Ok(matches) = root.try_get_matches_from_mut(arguments) else { return Ok(()) };
     let name = matches.subcommand_name().unwrap_or_default();
     let (command, flags) = innermost(&root, &matches);

@@ -1,81 +1,59 @@
-//! Lets every MEMBER argument be a name.
-//!
-//! The released argument types hold a [`MemberId`], and a name can be looked up only after the flags that select the
-//! node are parsed. So the parser stores a placeholder, which [`MemberNames::resolve`] replaces before the command runs.
+//! The MEMBER arguments, which take a name or an ID.
 
 use super::exit::Failure;
-use super::members::{MembersArgs, MembersVerb};
-use super::output::{Format, note};
+use super::output::note;
+use super::rpc;
 use super::site::SiteArgs;
-use super::{Command, rpc};
-use clap::builder::{NonEmptyStringValueParser, TypedValueParser as _};
+use clap::builder::{MapValueParser, NonEmptyStringValueParser, TypedValueParser as _, ValueParserFactory};
 use clap::error::ErrorKind;
-use clap::{Arg, ArgMatches};
 use e2d_core::base::id::MemberId;
 use e2d_runtime::proto::Member;
 use e2d_runtime::status::names::{is_id, is_named};
 
-/// The clap IDs of the MEMBER arguments. A command has at most one.
-const ARGUMENTS: [&str; 2] = ["member", "lost"];
-/// etcd reserves this ID for "no member".
-const PLACEHOLDER: MemberId = MemberId(0);
+/// A member's name or ID, as typed. A name can be looked up only after the flags that select the node are parsed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct MemberRef(String);
 
-/// The values of a command's MEMBER argument, as typed.
-#[derive(Debug)]
-pub(super) struct MemberNames(Vec<String>);
+impl ValueParserFactory for MemberRef {
+    type Parser = MapValueParser<NonEmptyStringValueParser, fn(String) -> Self>;
 
-impl MemberNames {
-    /// Makes the MEMBER arguments of `command` and its subcommands accept any text.
-    pub(super) fn accept(command: clap::Command) -> clap::Command {
-        let accept_name = |arg: Arg| {
-            if !ARGUMENTS.contains(&arg.get_id().as_str()) {
-                return arg;
-            }
-            arg.value_parser(NonEmptyStringValueParser::new().map(|_| PLACEHOLDER))
-        };
-        command.mut_args(accept_name).mut_subcommands(Self::accept)
+    fn value_parser() -> Self::Parser {
+        NonEmptyStringValueParser::new().map(Self)
     }
+}
 
-    pub(super) fn read(matches: &ArgMatches) -> Self {
-        if let Some((_, subcommand)) = matches.subcommand() {
-            return Self::read(subcommand);
-        }
-
-        let values = ARGUMENTS.iter().filter_map(|id| matches.try_get_raw(id).ok().flatten()).flatten();
-        Self(values.map(|value| value.to_string_lossy().into_owned()).collect())
+impl From<MemberId> for MemberRef {
+    fn from(id: MemberId) -> Self {
+        Self(format!("{:016x}", id.0))
     }
+}
 
-    /// Returns the first value, unless it is a full ID.
+impl MemberRef {
+    /// Returns the text, unless it is a full ID.
     pub(super) fn name(&self) -> Option<&str> {
-        self.0.first().map(String::as_str).filter(|text| !is_id(text))
+        Some(self.0.as_str()).filter(|text| !is_id(text))
     }
 
-    /// Replaces the placeholders in `command` with member IDs.
-    pub(super) fn resolve(&self, command: &mut Command) -> Result<(), Failure> {
-        let (site, placeholders) = match command {
-            // The table also covers former members, whose names only the decision logs have.
-            Command::Why(args) if args.output == Format::Table && self.name().is_some() => return Ok(()),
-            Command::Why(args) => (&args.site, args.member.as_mut_slice()),
-            Command::Defrag(args) => (&args.site, args.member.as_mut_slice()),
-            Command::Recover(args) => (&args.site, args.lost.as_mut_slice()),
-            Command::Restore(args) => (&args.store.site, args.lost.as_mut_slice()),
-            Command::Members(MembersArgs { site, verb: Some(MembersVerb::Remove { member, .. }), .. }) => {
-                (&*site, std::slice::from_mut(member))
-            }
-            _ => return Ok(()),
-        };
+    /// Returns the ID. Asks the daemon at `site` unless this is a full ID.
+    pub(super) fn resolve(&self, site: &SiteArgs) -> Result<MemberId, Failure> {
+        self.resolve_among(&known_members(site, std::slice::from_ref(self))?)
+    }
 
-        let members = if self.0.iter().all(|text| is_id(text)) { Vec::new() } else { known_members(site)? };
+    /// Returns the IDs, with at most one request to the daemon.
+    pub(super) fn resolve_all(references: &[Self], site: &SiteArgs) -> Result<Vec<MemberId>, Failure> {
+        let members = known_members(site, references)?;
+        references.iter().map(|reference| reference.resolve_among(&members)).collect()
+    }
 
-        for (placeholder, text) in placeholders.iter_mut().zip(&self.0) {
-            *placeholder = find(text, &members).map_err(invalid_member)?;
+    fn resolve_among(&self, members: &[Member]) -> Result<MemberId, Failure> {
+        let Self(text) = self;
+        let id = find(text, members).map_err(invalid_member)?;
 
-            // The daemon's replies have only the ID.
-            if text.parse::<MemberId>().ok() != Some(*placeholder) {
-                note(&format!("{} is member {placeholder}", text.escape_debug()));
-            }
+        // The daemon's replies have only the ID.
+        if text.parse::<MemberId>().ok() != Some(id) {
+            note(&format!("{} is member {id}", text.escape_debug()));
         }
-        Ok(())
+        Ok(id)
     }
 }
 
@@ -83,8 +61,13 @@ pub(super) fn invalid_member(message: String) -> Failure {
     Failure::Usage(clap::Error::raw(ErrorKind::ValueValidation, message + "\n"))
 }
 
-/// Returns the daemon's member list. It is empty if the daemon does not respond, because an ID must work without it.
-fn known_members(site: &SiteArgs) -> Result<Vec<Member>, Failure> {
+/// Returns the daemon's member list, if `references` need it. It is empty if the daemon does not respond, because an ID
+/// must work without it.
+fn known_members(site: &SiteArgs, references: &[MemberRef]) -> Result<Vec<Member>, Failure> {
+    if references.iter().all(|reference| reference.name().is_none()) {
+        return Ok(Vec::new());
+    }
+
     let status = rpc::block_on(rpc::status(&rpc::socket(site)?));
     Ok(status.map(|status| status.members).unwrap_or_default())
 }

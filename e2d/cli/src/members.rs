@@ -1,12 +1,12 @@
 //! `e2d members`: lists or removes etcd members.
 
 use super::exit::Failure;
+use super::member_names::MemberRef;
 use super::output::{Format, json, print};
 use super::site::SiteArgs;
 use super::{Cli, rpc, status};
 use clap::error::ErrorKind;
 use clap::{Args, CommandFactory as _, Subcommand};
-use e2d_core::base::id::MemberId;
 use e2d_runtime::admin::Target;
 use e2d_runtime::proto::{RemoveMemberReply, RemoveMemberRequest};
 use e2d_runtime::status::render;
@@ -34,35 +34,41 @@ pub struct MembersArgs {
 pub enum MembersVerb {
     /// List the etcd members
     #[command(after_help = "Example:\n  e2d members list --output json")]
-    List {
-        /// Print the list again whenever it changes, until interrupted
-        #[arg(long)]
-        watch: bool,
-    },
+    List(ListMembersArgs),
     /// Remove a failed member, if the cluster keeps quorum without it
     #[command(after_help = "Without --yes, prints the evidence for the removal and \
         changes nothing.\n\nExample:\n  e2d members remove etcd-2 --yes")]
     #[command(arg = dry_run_by_default())]
-    Remove {
-        /// Member name or ID, as listed by `e2d members`
-        #[arg(value_name = "MEMBER")]
-        member: MemberId,
-        /// Remove the member instead of doing a dry run
-        #[arg(yes_flag())]
-        yes: bool,
-    },
+    Remove(RemoveMemberArgs),
+}
+
+#[derive(Debug, Clone, Args)]
+pub struct ListMembersArgs {
+    /// Print the list again whenever it changes, until interrupted
+    #[arg(long)]
+    pub watch: bool,
+}
+
+#[derive(Debug, Clone, Args)]
+pub struct RemoveMemberArgs {
+    /// Member name or ID, as listed by `e2d members`
+    #[arg(value_name = "MEMBER")]
+    pub member: MemberRef,
+    /// Remove the member instead of doing a dry run
+    #[arg(yes_flag())]
+    pub yes: bool,
 }
 
 impl MembersArgs {
     /// Lists the members, or removes one.
     pub fn execute(&self) -> Result<(), Failure> {
-        let repeat = match self.verb {
-            Some(MembersVerb::Remove { .. }) if self.watch => {
+        let repeat = match &self.verb {
+            Some(MembersVerb::Remove(_)) if self.watch => {
                 let message = "the argument '--watch' cannot be used with 'remove'";
                 return Err(Failure::Usage(Cli::command().error(ErrorKind::ArgumentConflict, message)));
             }
-            Some(MembersVerb::Remove { member, yes }) => return self.remove(member, yes),
-            Some(MembersVerb::List { watch }) => self.watch || watch,
+            Some(MembersVerb::Remove(args)) => return self.remove(args),
+            Some(MembersVerb::List(args)) => self.watch || args.watch,
             None => self.watch,
         };
         status::show(&self.site, repeat, |view| match self.output {
@@ -72,8 +78,9 @@ impl MembersArgs {
         .map(drop)
     }
 
-    fn remove(&self, member: MemberId, yes: bool) -> Result<(), Failure> {
-        let request = RemoveMemberRequest { member: member.to_string(), dry_run: !yes };
+    fn remove(&self, args: &RemoveMemberArgs) -> Result<(), Failure> {
+        let member = args.member.resolve(&self.site)?;
+        let request = RemoveMemberRequest { member: member.to_string(), dry_run: !args.yes };
         let reply =
             rpc::call(&self.site, async |mut client| client.remove_member(Target::Leader.request(request)).await)?;
         let RemoveMemberReply { removed, because } = &reply;

@@ -3,14 +3,14 @@
 mod backup;
 mod inspect;
 mod issue;
-pub(super) mod kube_secrets;
+mod kube_secrets;
 mod rotate;
 mod verify;
 
 pub use backup::SecretsArgs;
 pub use inspect::InspectArgs;
-pub use issue::{GencertsArgs, IssueArgs, IssuerArgs, RenewArgs};
-pub use rotate::RotateArgs;
+pub use issue::{ClientRole, GencertsArgs, IssueArgs, IssuerArgs, RenewArgs, file_name};
+pub use rotate::{RotateArgs, Step};
 pub use verify::VerifyArgs;
 
 use super::code::Code;
@@ -58,6 +58,8 @@ pub enum PkiVerb {
     #[command(after_help = "Existing files are never overwritten.\n\n\
         Example:\n  e2d pki restore secrets --snapshot-url s3://backups/prod/ --snapshot-key-file backup.key")]
     Restore(SecretsArgs),
+    /// Create a cluster's keys as Kubernetes Secrets, and renew its certificates
+    KubeSecrets(kube_secrets::KubeSecretsArgs),
 }
 
 /// The algorithm of a new private key.
@@ -99,7 +101,7 @@ pub struct InitArgs {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Hosts(BTreeSet<Host>);
 
-fn hosts(text: &str) -> Result<Hosts, HostError> {
+pub fn hosts(text: &str) -> Result<Hosts, HostError> {
     Host::parse_list(text).map(Hosts)
 }
 
@@ -117,6 +119,7 @@ impl PkiArgs {
             PkiVerb::Verify(args) => args.execute(now),
             PkiVerb::Backup(args) => args.backup(now),
             PkiVerb::Restore(args) => args.restore(),
+            PkiVerb::KubeSecrets(args) => args.execute(),
         }
     }
 }

@@ -2,10 +2,10 @@
 
 use super::cluster_request::{self, WaitArgs};
 use super::exit::Failure;
+use super::member_names::MemberRef;
 use super::output::note;
 use super::site::SiteArgs;
 use clap::Args;
-use e2d_core::base::id::MemberId;
 use e2d_runtime::proto::end_request::Will;
 use e2d_runtime::proto::{EndRequest, Peer, StatusReply};
 use e2d_terminal::conventions::{Flags as _, dry_run_by_default};
@@ -22,7 +22,7 @@ pub struct RecoverArgs {
     pub site: SiteArgs,
     /// Declare this member permanently lost, by name or ID (repeatable). Not needed if e2d has confirmed the loss
     #[arg(long, value_name = "MEMBER")]
-    pub lost: Vec<MemberId>,
+    pub lost: Vec<MemberRef>,
     /// Quarantine this node's older data, even if the backups lack its writes (for RestoreAbandoned and FencedWithWrites)
     #[expect(clippy::doc_markdown, reason = "backticks would appear in the help")]
     #[arg(long, conflicts_with = "lost")]
@@ -37,7 +37,7 @@ pub struct RecoverArgs {
 impl RecoverArgs {
     /// Lists the surviving data, then recovers the cluster or does a dry run.
     pub fn execute(&self) -> Result<(), Failure> {
-        let lost = self.lost.iter().map(ToString::to_string).collect();
+        let lost = MemberRef::resolve_all(&self.lost, &self.site)?.iter().map(ToString::to_string).collect();
         let kind = if self.quarantine { Will::Quarantine } else { Will::Recover };
         let request = EndRequest { will: kind.into(), lost, dry_run: !self.yes, ..EndRequest::default() };
         cluster_request::run(&self.site, request, &self.watching, |status| {

@@ -9,11 +9,12 @@ mod preview;
 pub(super) mod source;
 
 use super::exit::Failure;
+use super::member_names::MemberRef;
 use super::output::Format;
 use super::snapshot::{EpochFlag, SnapshotRef, StoreArgs, until_interrupted};
 use camino::Utf8PathBuf;
 use clap::Args;
-use e2d_core::base::id::{MemberId, Revision};
+use e2d_core::base::id::Revision;
 use e2d_terminal::conventions::Flags as _;
 use jiff::Timestamp;
 use std::time::Duration;
@@ -43,7 +44,7 @@ pub struct RestoreArgs {
     pub target: RestoreTarget,
     /// Declare a member permanently lost, by name or ID, if e2d cannot prove it (with --cluster); repeatable
     #[arg(long, value_name = "MEMBER", conflicts_with = "into")]
-    pub lost: Vec<MemberId>,
+    pub lost: Vec<MemberRef>,
     /// Allow a snapshot from before `etcdctl auth enable`; etcd then serves the data without authentication
     #[arg(long)]
     pub allow_auth_rollback: bool,
@@ -58,6 +59,8 @@ pub struct RestoreArgs {
     pub timeout: Duration,
     #[arg(output_flag())]
     pub output: Format,
+    #[command(flatten)]
+    pub history: EpochFlag,
 }
 
 /// The restore target; exactly one field is set.
@@ -75,28 +78,26 @@ pub struct RestoreTarget {
 impl RestoreArgs {
     /// Prints the preview, and restores if `--yes` is set.
     pub fn execute(&self) -> Result<(), Failure> {
-        self.execute_with(EpochFlag::default())
-    }
+        let lost = MemberRef::resolve_all(&self.lost, &self.store.site)?;
 
-    pub(super) fn execute_with(&self, epoch: EpochFlag) -> Result<(), Failure> {
         until_interrupted(async {
             let site = self.store.site().await?;
-            let catalog = Box::pin(self.selector().open(&site, epoch)).await?;
+            let catalog = Box::pin(self.selector().open(&site, self.history)).await?;
             match &self.target.into {
                 Some(dir) => into::restore(self, &site, &catalog, dir).await,
-                None => cluster::restore(self, &site, &catalog).await,
+                None => cluster::restore(self, &lost, &site, &catalog).await,
             }
         })
     }
 }
 
-pub(super) fn revision(text: &str) -> Result<Revision, String> {
+pub fn revision(text: &str) -> Result<Revision, String> {
     match text.parse::<i64>() {
         Ok(number) if number > 0 => Ok(Revision(number)),
         _ => Err("expected a positive integer".into()),
     }
 }
 
-pub(super) fn point_in_time(text: &str) -> Result<Timestamp, String> {
+pub fn point_in_time(text: &str) -> Result<Timestamp, String> {
     super::time::parse(text, Timestamp::now())
 }

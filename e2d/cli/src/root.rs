@@ -1,141 +1,134 @@
-//! The whole command line: the released [`Cli`], and what has been added to it.
-//!
-//! Callers can match [`Command`] and most argument types exhaustively, so those types cannot grow. A new command, or a
-//! new flag of such a type, is attached in [`Root::command`], read in [`Root::parse`] and passed on in
-//! [`Root::execute`]. An argument type with a private field can take new flags itself.
+//! The command tree, behind parsing, help, completions, man pages and the reference.
 
-use super::exit::Failure;
-use super::member_names::MemberNames;
-use super::pki::kube_secrets::{self, KubeSecretsArgs};
-use super::snapshot::{DeleteEpoch, EpochFlag, ExportFlags};
-use super::why::WhyDetail;
-use super::{Cli, Command, GROUPS, RunArgs, agent, log_each, log_warnings, logging};
-use clap::{ArgMatches, Args, CommandFactory as _, FromArgMatches};
+use crate::agent::AgentArgs;
+use crate::exit::Failure;
+use crate::habits::HABITS;
+use crate::help::GROUPS;
+use crate::{
+    CompletionsArgs, DefragArgs, DoctorArgs, DrainArgs, EnvArgs, GenerateArgs, HoldArgs, KeysArgs, MembersArgs,
+    PauseArgs, PkiArgs, PlanArgs, RecoverArgs, ReleaseArgs, ReportArgs, ResizeArgs, RestoreArgs, ResumeArgs, RunArgs,
+    SnapshotArgs, StatusArgs, StepDownArgs, TakeOverArgs, UiArgs, UpgradeArgs, VersionArgs, WhyArgs, doctor, log_each,
+    log_warnings, logging, run,
+};
+use clap::{CommandFactory as _, Parser, Subcommand};
 use e2d_runtime::config;
-use e2d_terminal::conventions::Layout as _;
+use e2d_runtime::config::keys::VERBOSE;
+use e2d_terminal::conventions::{Flags as _, Layout as _};
+use e2d_terminal::habits::explain;
 use std::ffi::OsString;
 
-const SNAPSHOT_EXPORT: &[&str] = &["snapshot", "export"];
-const SNAPSHOT_PRUNE: &[&str] = &["snapshot", "prune"];
-const RESTORE: &[&str] = &["restore"];
-const WHY: &[&str] = &["why"];
-const PKI: &str = "pki";
-
-#[derive(Debug)]
-pub(super) enum Root {
-    Agent(RunArgs),
-    KubeSecrets(KubeSecretsArgs),
-    Released(Box<Extended>),
+/// Supervise etcd: discover peers, bootstrap the cluster, replace failed members, back up and restore
+#[derive(Debug, Parser)]
+#[command(name = "e2d", version = e2d_terminal::version::text(), propagate_version = false, max_term_width = 100)]
+#[command(grouped(GROUPS))]
+pub struct Cli {
+    #[arg(verbose_flag(), help = VERBOSE.decl.help)]
+    pub verbose: bool,
+    /// The command to run.
+    #[command(subcommand)]
+    pub command: Command,
 }
 
-/// A released command, and the flags that were added to it.
-#[derive(Debug)]
-pub(super) struct Extended {
-    released: Cli,
-    export: ExportFlags,
-    export_epoch: EpochFlag,
-    restore_epoch: EpochFlag,
-    delete_epoch: DeleteEpoch,
-    why: WhyDetail,
-    members: MemberNames,
+/// The command to run.
+#[derive(Debug, Subcommand)]
+pub enum Command {
+    /// Run the daemon that manages etcd, its membership and its backups
+    Run(RunArgs),
+    /// Show the health of this node, its cluster and its backups
+    Status(StatusArgs),
+    /// Check discovery, IAM permissions, the backup store, keys, peer ports and disk latency
+    #[command(after_help = doctor::HELP, mut_args(run::hide_in_help))]
+    Doctor(DoctorArgs),
+    /// List or remove etcd members
+    Members(MembersArgs),
+    /// Show the daemon's next actions and what it is waiting for
+    Plan(PlanArgs),
+    /// Show all nodes' past actions and refusals, with their reasons
+    Why(WhyArgs),
+    /// Serve a read-only status page on loopback
+    Ui(UiArgs),
+    /// Write the status page to an HTML file for an incident record
+    Report(ReportArgs),
+    /// Suspend automatic actions cluster-wide for a limited time
+    Hold(HoldArgs),
+    /// End a hold and re-enable automatic actions
+    Release(ReleaseArgs),
+    /// Print environment variables that point etcdctl at this cluster
+    Env(EnvArgs),
+    /// Save, list, verify, export and manage snapshots
+    Snapshot(SnapshotArgs),
+    /// Restore a snapshot, revision or point in time to a directory or the cluster
+    Restore(RestoreArgs),
+    /// Show past keys and their changes, and restore keys into the running cluster
+    Keys(KeysArgs),
+    /// Stop the cluster gracefully and save a final snapshot
+    Pause(PauseArgs),
+    /// Resume a paused cluster
+    Resume(ResumeArgs),
+    /// Recover from permanent quorum loss using the latest surviving data
+    Recover(RecoverArgs),
+    /// Change the number of voting members to 1, 3 or 5
+    Resize(ResizeArgs),
+    /// Remove a healthy member gracefully, and keep its node from rejoining
+    Drain(DrainArgs),
+    /// Transfer etcd leadership to another member
+    StepDown(StepDownArgs),
+    /// Transfer etcd leadership to this member
+    TakeOver(TakeOverArgs),
+    /// Defragment etcd members, one at a time
+    Defrag(DefragArgs),
+    /// Upgrade or downgrade etcd, one member at a time
+    Upgrade(UpgradeArgs),
+    /// Create a CA, and issue, renew and inspect certificates
+    Pki(PkiArgs),
+    /// Print a shell completion script
+    #[command(visible_alias = "completion")]
+    Completions(CompletionsArgs),
+    /// Print the version and commit
+    Version(VersionArgs),
+    /// Generate an IAM policy, a configuration file, reference pages or man pages
+    #[command(after_help = "Example:\n  e2d generate iam-policy --config /etc/e2d/e2d.toml")]
+    Generate(GenerateArgs),
+    /// Continuously back up an etcd that e2d does not run
+    Agent(AgentArgs),
 }
 
-impl Root {
-    /// Returns the definition behind parsing, help, completions, man pages and the reference.
-    pub(super) fn command() -> clap::Command {
-        let command = Cli::command().subcommand(agent::command()).grouped(GROUPS);
-        let command = command.mut_subcommands(|child| {
-            if child.get_name() == PKI { child.subcommand(kube_secrets::command()) } else { child }
-        });
-        let command = attach::<ExportFlags>(command, SNAPSHOT_EXPORT);
-        let command = attach::<EpochFlag>(command, SNAPSHOT_EXPORT);
-        let command = attach::<EpochFlag>(command, RESTORE);
-        let command = attach::<DeleteEpoch>(command, SNAPSHOT_PRUNE);
-        let command = attach::<WhyDetail>(command, WHY);
-        MemberNames::accept(command)
-    }
+/// Parses the arguments, starting with the binary's name, and runs the command. `--help` and `--version` return a
+/// `Failure` with exit code 0 and their text for stdout.
+pub fn execute(arguments: impl IntoIterator<Item = OsString>) -> Result<(), Failure> {
+    let arguments: Vec<OsString> = arguments.into_iter().collect();
+    let parsed = Cli::try_parse_from(&arguments);
+    let cli = parsed.map_err(|error| Failure::Usage(explain(error, Cli::command(), &arguments, HABITS)))?;
 
-    pub(super) fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Self, clap::Error> {
-        let matches = Self::command().try_get_matches_from(arguments)?;
-        if let Some(matches) = matches.subcommand_matches(agent::NAME) {
-            return Ok(Self::Agent(agent::flags(matches)));
-        }
-        if let Some(matches) =
-            matches.subcommand_matches(PKI).and_then(|pki| pki.subcommand_matches(kube_secrets::NAME))
-        {
-            return KubeSecretsArgs::from_arg_matches(matches).map(Self::KubeSecrets);
-        }
-
-        Ok(Self::Released(Box::new(Extended {
-            released: Cli::from_arg_matches(&matches)?,
-            export: read(&matches, SNAPSHOT_EXPORT)?,
-            export_epoch: read(&matches, SNAPSHOT_EXPORT)?,
-            restore_epoch: read(&matches, RESTORE)?,
-            delete_epoch: read(&matches, SNAPSHOT_PRUNE)?,
-            why: read(&matches, WHY)?,
-            members: MemberNames::read(&matches),
-        })))
-    }
-
-    pub(super) fn execute(self) -> Result<(), Failure> {
-        match self {
-            Self::Agent(args) => agent::execute(&args),
-            Self::KubeSecrets(args) => args.execute(),
-            Self::Released(command) => command.execute(),
-        }
-    }
-}
-
-impl Extended {
-    /// Resolves member names in the arguments to IDs, and runs the subcommand.
-    fn execute(mut self) -> Result<(), Failure> {
-        self.members.resolve(&mut self.released.command)?;
-
-        match self.released.command {
-            Command::Run(args) => run_daemon(&args, self.released.verbose),
-            Command::Status(args) => args.execute(),
-            Command::Doctor(args) => args.execute(),
-            Command::Members(args) => args.execute(),
-            Command::Plan(args) => args.execute(),
-            Command::Why(args) => args.execute_with(&self.why, self.members.name()),
-            Command::Ui(args) => args.execute(),
-            Command::Report(args) => args.execute(),
-            Command::Hold(args) => args.execute(),
-            Command::Release(args) => args.execute(),
-            Command::Resize(args) => args.execute(),
-            Command::Drain(args) => args.execute(),
-            Command::StepDown(args) => args.execute(),
-            Command::TakeOver(args) => args.execute(),
-            Command::Upgrade(args) => args.execute(),
-            Command::Defrag(args) => args.execute(),
-            Command::Env(args) => args.execute(),
-            Command::Snapshot(args) => args.execute_with(&self.export, self.export_epoch, self.delete_epoch),
-            Command::Restore(args) => args.execute_with(self.restore_epoch),
-            Command::Keys(args) => args.execute(),
-            Command::Pause(args) => args.execute(),
-            Command::Resume(args) => args.execute(),
-            Command::Recover(args) => args.execute(),
-            Command::Version(args) => args.execute(),
-            Command::Completions(args) => args.execute(),
-            Command::Generate(args) => args.execute(),
-            Command::Pki(args) => args.execute(),
-        }
-    }
-}
-
-/// Adds the arguments of `A` to the subcommand at `path`. A doc comment on `A` would replace that command's description.
-fn attach<A: Args>(command: clap::Command, path: &[&str]) -> clap::Command {
-    let [name, rest @ ..] = path else { return A::augment_args(command) };
-
-    // `mut_subcommand` would move the command to the end of the reference.
-    command.mut_subcommands(|child| if child.get_name() == *name { attach::<A>(child, rest) } else { child })
-}
-
-/// Reads the arguments that were attached at `path`. Returns their default if another command was given.
-fn read<A: FromArgMatches + Default>(matches: &ArgMatches, path: &[&str]) -> Result<A, clap::Error> {
-    match path.iter().try_fold(matches, |parent, name| parent.subcommand_matches(name)) {
-        Some(matches) => A::from_arg_matches(matches),
-        None => Ok(A::default()),
+    match cli.command {
+        Command::Run(args) => run_daemon(&args, cli.verbose),
+        Command::Agent(args) => args.execute(cli.verbose),
+        Command::Status(args) => args.execute(),
+        Command::Doctor(args) => args.execute(),
+        Command::Members(args) => args.execute(),
+        Command::Plan(args) => args.execute(),
+        Command::Why(args) => args.execute(),
+        Command::Ui(args) => args.execute(),
+        Command::Report(args) => args.execute(),
+        Command::Hold(args) => args.execute(),
+        Command::Release(args) => args.execute(),
+        Command::Env(args) => args.execute(),
+        Command::Snapshot(args) => args.execute(),
+        Command::Restore(args) => args.execute(),
+        Command::Keys(args) => args.execute(),
+        Command::Pause(args) => args.execute(),
+        Command::Resume(args) => args.execute(),
+        Command::Recover(args) => args.execute(),
+        Command::Resize(args) => args.execute(),
+        Command::Drain(args) => args.execute(),
+        Command::StepDown(args) => args.execute(),
+        Command::TakeOver(args) => args.execute(),
+        Command::Defrag(args) => args.execute(),
+        Command::Upgrade(args) => args.execute(),
+        Command::Pki(args) => args.execute(),
+        Command::Completions(args) => args.execute(),
+        Command::Version(args) => args.execute(),
+        Command::Generate(args) => args.execute(),
     }
 }
 

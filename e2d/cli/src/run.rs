@@ -40,7 +40,7 @@ impl RunArgs {
 }
 
 /// Hides the flags of `run`, except `--config`, in the help of another command that accepts them.
-pub(super) fn hide_in_help(arg: Arg) -> Arg {
+pub fn hide_in_help(arg: Arg) -> Arg {
     let is_inherited = keys::all().any(|key| arg.get_id() == key.name && key.name != keys::CONFIG.decl.name);
     if is_inherited { arg.hide(true) } else { arg }
 }

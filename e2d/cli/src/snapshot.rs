@@ -15,15 +15,16 @@ mod prune;
 mod rewrap;
 mod save;
 mod save_file;
+mod verbs;
 mod verify;
 
 pub(super) use catalog::{Catalog, exit_of, open, short_id, store_failure};
 pub use copy::CopyArgs;
-pub(super) use delete_epoch::DeleteEpoch;
+use delete_epoch::DeleteEpoch;
 pub(super) use epoch::{EpochFlag, name_epoch};
-pub(super) use export::ExportFlags;
+use export::ExportFlags;
 pub(super) use list::summary;
-pub use save_file::SaveFile;
+pub use verbs::{ExportArgs, ImportArgs, PruneArgs, SaveArgs, ShowArgs, SnapshotVerb, VerifySnapshotArgs};
 
 use super::code::{Code, RunCode};
 use super::exit::Failure;
@@ -32,7 +33,7 @@ use super::rpc;
 use super::site::{SiteArgs, append_flags, given_flags, is_store_named};
 use camino::Utf8PathBuf;
 use catalog::Item;
-use clap::{Args, Subcommand};
+use clap::Args;
 use e2d_backup::choice::Trust;
 use e2d_core::base::id::Revision;
 use e2d_runtime::config::store::Location;
@@ -203,116 +204,17 @@ pub struct SnapshotArgs {
     pub store: StoreArgs,
     #[arg(output_flag(), global = true)]
     pub output: Format,
-    // Parsing `verb` consumes the subcommand's arguments, so this field must come first.
-    #[command(flatten)]
-    pub save_file: SaveFile,
     #[command(subcommand)]
     pub verb: SnapshotVerb,
 }
 
-/// Subcommands of `snapshot`.
-#[derive(Debug, Clone, Subcommand)]
-pub enum SnapshotVerb {
-    /// Take and verify a snapshot now
-    #[command(after_help = "Examples:\n  e2d snapshot save\n  e2d snapshot save snapshot.db")]
-    #[command(arg = SaveFile::argument())]
-    Save,
-    /// List the snapshots in the backup store
-    #[command(after_help = "Example:\n  e2d snapshot list")]
-    List,
-    /// Show a snapshot's metadata and verification result
-    #[command(after_help = "Example:\n  e2d snapshot show latest")]
-    Show {
-        /// Snapshot ID or ID prefix, or `latest`
-        #[arg(value_name = "SNAPSHOT", default_value = "latest")]
-        archive: SnapshotRef,
-    },
-    /// Download a snapshot and verify its checksums and database
-    #[command(after_help = "Examples:\n  e2d snapshot verify 4f2a91\n  e2d snapshot verify --drill")]
-    Verify {
-        /// Snapshot ID or ID prefix, or `latest`
-        #[arg(value_name = "SNAPSHOT", default_value = "latest")]
-        archive: SnapshotRef,
-        /// Also run a restore drill (with deltas, for `latest`) and compare the result with the local etcd, if running
-        #[arg(long)]
-        drill: bool,
-    },
-    /// Export a snapshot for etcdutl or Go e2d
-    ///
-    /// A file path receives a plain etcd snapshot. A URL receives a backup that Go e2d can restore.
-    ///
-    /// Without --with-deltas, --revision or --at, the export lacks the changes made after the snapshot was taken.
-    #[command(after_help = "Examples:\n  e2d snapshot export latest --to snapshot.db\n  \
-        e2d snapshot export --with-deltas --to latest.db\n  \
-        e2d snapshot export latest --to s3://backups/go-e2d/")]
-    Export {
-        /// Snapshot ID or ID prefix, or `latest`
-        #[arg(value_name = "SNAPSHOT", default_value = "latest")]
-        archive: SnapshotRef,
-        /// Destination: a new file, `file://DIR/` or `s3://BUCKET/PREFIX/`
-        #[arg(long, value_name = "FILE|URL")]
-        to: Utf8PathBuf,
-    },
-    /// Import a Go e2d or etcdctl snapshot to bootstrap a new cluster
-    ///
-    /// Stop the old cluster permanently first: empty nodes that use the backup store restore the imported snapshot
-    /// immediately. The store must not contain another e2d cluster's lineage or snapshots.
-    ///
-    /// The snapshot may be packed in zip, tar, gzip, zstd, xz, bzip2, zlib or LZW; the content decides.
-    #[command(after_help = "Examples:\n  e2d snapshot import --old-ca-key /etc/kubernetes/etcd/pki/ca.key\n  \
-        e2d snapshot import snapshot.db --snapshot-url s3://backups/new/")]
-    Import {
-        /// Snapshot file or S3 object, or the URL of Go e2d's backups to import the latest [default: the backup store]
-        #[arg(value_name = "SOURCE")]
-        source: Option<String>,
-        /// etcd CA key of the old cluster, to decrypt a Go e2d snapshot [default: the configured `ca-key`]
-        #[arg(long, value_name = "FILE")]
-        old_ca_key: Option<Utf8PathBuf>,
-    },
-    /// Delete backups that are outside the retention policy
-    ///
-    /// The daemon prunes automatically every hour. Backups needed for a restore are kept regardless of age.
-    #[command(after_help = "Example:\n  e2d snapshot prune --snapshot-retention-time 72h --dry-run")]
-    Prune {
-        /// List the expired backups without deleting them
-        #[arg(dry_run_flag(), conflicts_with = "yes")]
-        dry_run: bool,
-        /// Confirm the deletion
-        #[arg(yes_flag())]
-        yes: bool,
-    },
-    /// Rotate the backup master key by re-encrypting all data keys
-    ///
-    /// List the new master key first, then the old ones. This covers the backup store and the configured replica.
-    /// Backup data is not rewritten. After a successful run, the old master keys are no longer needed.
-    #[command(after_help = "Example:\n  e2d snapshot rewrap --snapshot-key-file new.key,old.key")]
-    Rewrap,
-    /// Copy the backups to a replica once
-    ///
-    /// Copies and verifies the snapshots and deltas that the replica lacks, and deletes nothing. An interrupted copy
-    /// resumes when you repeat the command. `e2d run --snapshot-replica-url` does the same continuously.
-    #[command(after_help = "Example:\n  e2d snapshot copy --to s3://backups/replica/")]
-    Copy(Box<CopyArgs>),
-}
-
 impl SnapshotArgs {
     /// Runs the subcommand and prints its result.
-    pub fn execute(&self) -> Result<(), Failure> {
-        self.execute_with(&ExportFlags::default(), EpochFlag::default(), DeleteEpoch::default())
-    }
-
-    /// Runs an `e2d snapshot` subcommand and prints its result. `export_flags` and `epoch` are flags of `export`, and
-    /// `delete` is one of `prune`.
     ///
     /// Saving to the backup store is a request to the leader's daemon. Everything else runs in this process, where
     /// SIGINT or SIGTERM cancels it and removes its temporary files.
-    pub(super) fn execute_with(
-        &self,
-        export_flags: &ExportFlags,
-        epoch: EpochFlag,
-        delete: DeleteEpoch,
-    ) -> Result<(), Failure> {
-        let saves_to_store = matches!(self.verb, SnapshotVerb::Save) && self.save_file.0.is_none();
+    pub fn execute(&self) -> Result<(), Failure> {
+        let saves_to_store = matches!(&self.verb, SnapshotVerb::Save(args) if args.file.is_none());
         if saves_to_store {
             return save::save(&self.store.site, self.output);
         }
@@ -322,21 +224,21 @@ impl SnapshotArgs {
             let site = self.store.site().await?;
 
             match &self.verb {
-                SnapshotVerb::Save => match &self.save_file.0 {
+                SnapshotVerb::Save(args) => match &args.file {
                     Some(file) => save_file::save(&site, file, self.output).await,
                     // Not reached: without a file, the daemon has handled the command above.
                     None => Ok(()),
                 },
-                SnapshotVerb::List => {
+                SnapshotVerb::List(_) => {
                     let catalog = Catalog::open(&site).await?;
                     print(&list::list(&catalog, self.output)?)
                 }
-                SnapshotVerb::Show { archive } => {
+                SnapshotVerb::Show(args) => {
                     let catalog = Catalog::open(&site).await?;
-                    let snapshot = catalog.find(archive, Trust::PreferVerified)?;
+                    let snapshot = catalog.find(&args.archive, Trust::PreferVerified)?;
                     print(&list::show(snapshot, self.output)?)
                 }
-                SnapshotVerb::Verify { archive, drill } => {
+                SnapshotVerb::Verify(VerifySnapshotArgs { archive, drill, .. }) => {
                     let catalog = Catalog::open(&site).await?;
                     let snapshot = catalog.find(archive, Trust::PreferVerified)?;
 
@@ -349,15 +251,17 @@ impl SnapshotArgs {
                     let drill_revision = drill.then_some(replay_until);
                     verify::verify(&catalog, snapshot, &site, drill_revision, self.output).await
                 }
-                SnapshotVerb::Export { archive, to } => {
-                    let catalog = Box::pin(export_flags.point.selector(archive).open(&site, epoch)).await?;
-                    Box::pin(export::export(self, &site, &catalog, archive, export_flags, to)).await
+                SnapshotVerb::Export(ExportArgs { archive, to, flags, history, .. }) => {
+                    let catalog = Box::pin(flags.point.selector(archive).open(&site, *history)).await?;
+                    Box::pin(export::export(self, &site, &catalog, archive, flags, to)).await
                 }
-                SnapshotVerb::Import { source, old_ca_key } => {
+                SnapshotVerb::Import(ImportArgs { source, old_ca_key, .. }) => {
                     import::import(&site, source.as_deref(), old_ca_key.as_deref(), self.output).await
                 }
-                SnapshotVerb::Prune { yes, dry_run } => prune::prune(&site, delete, *yes, *dry_run, self.output).await,
-                SnapshotVerb::Rewrap => Box::pin(rewrap::rewrap_all(&self.store.site, site, self.output)).await,
+                SnapshotVerb::Prune(args) => {
+                    prune::prune(&site, args.delete, args.yes, args.dry_run, self.output).await
+                }
+                SnapshotVerb::Rewrap(_) => Box::pin(rewrap::rewrap_all(&self.store.site, site, self.output)).await,
                 SnapshotVerb::Copy(args) => Box::pin(args.copy(&self.store.site, &site, self.output)).await,
             }
         })

@@ -14,7 +14,7 @@ use e2d_runtime::status::{fix, health, offline, render};
 use e2d_terminal::conventions::Flags as _;
 use jiff::Timestamp;
 
-const HELP: &str = "\
+pub const HELP: &str = "\
 The first line gives the health, with a reason code and the cause:
   healthy      etcd serves clients, and no problem is known (also a spare of such a cluster)
   degraded     etcd serves clients, but redundancy, backups or automatic repair are impaired

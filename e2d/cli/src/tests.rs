@@ -1,17 +1,19 @@
 //! Tests of argument parsing across all commands.
 
 use super::*;
+use clap::{CommandFactory as _, Parser as _};
 use e2d_runtime::config::{ConfigError, InvalidConfigError, RouteError};
-use exit::Exit;
+use exit::{Exit, Failure};
+use std::ffi::OsString;
 use std::io;
 
-fn parse(arguments: &[&str]) -> Result<Cli, Failure> {
-    super::parse(["e2d"].iter().chain(arguments).map(OsString::from))
+fn parse(arguments: &[&str]) -> Result<Cli, clap::Error> {
+    Cli::try_parse_from(["e2d"].iter().chain(arguments))
 }
 
 #[test]
 fn clap_definition_is_valid() {
-    Root::command().debug_assert();
+    Cli::command().debug_assert();
 }
 
 #[test]
@@ -25,7 +27,7 @@ fn every_command_has_help_with_an_example() {
         assert!(command.get_about().is_some(), "{path}");
         command.get_subcommands().for_each(|subcommand| check(subcommand, &path));
     }
-    check(&Root::command(), "");
+    check(&Cli::command(), "");
 }
 
 #[test]
@@ -38,11 +40,11 @@ fn every_example_parses() {
         own.chain(command.get_subcommands().flat_map(examples)).collect()
     }
 
-    let examples = examples(&Root::command());
+    let examples = examples(&Cli::command());
     assert!(examples.len() >= 70, "{examples:#?}");
     for example in examples {
         let call = example.split(['>', '|', '&', ')']).next().unwrap();
-        let parsed = Root::parse(shlex::split(call).unwrap().into_iter().map(OsString::from));
+        let parsed = Cli::try_parse_from(shlex::split(call).unwrap().into_iter().map(OsString::from));
         assert!(parsed.is_ok(), "{example}: {parsed:?}");
     }
 }
@@ -53,7 +55,7 @@ fn dry_run_is_the_default_and_cannot_be_confirmed() {
         ["pause", "recover", "resize 3", "drain", "upgrade 3.6", "members remove a", "keys restore k --revision 1"]
     {
         let parse = |flags: &str| {
-            let root = Root::parse(format!("e2d {command} {flags}").split_whitespace().map(OsString::from));
+            let root = Cli::try_parse_from(format!("e2d {command} {flags}").split_whitespace().map(OsString::from));
             root.map(|root| format!("{root:?}")).map_err(|error| error.kind())
         };
         assert_eq!(parse("--dry-run").unwrap(), parse("").unwrap());
@@ -98,11 +100,10 @@ fn export_takes_one_restore_point() {
     };
 
     for flags in ["--with-deltas", "4f2a91 --with-deltas", "--revision 5", "--at 2026-11-22T03:00:00Z"] {
-        assert!(Root::parse(words(flags)).is_ok(), "{flags}");
-        assert!(super::parse(words(flags)).is_err(), "`Cli` would drop {flags}");
+        assert!(Cli::try_parse_from(words(flags)).is_ok(), "{flags}");
     }
     for flags in ["--revision 0", "--revision 5 --with-deltas", "--revision 5 --at 2026-11-22T03:00:00Z"] {
-        assert!(Root::parse(words(flags)).is_err(), "{flags}");
+        assert!(Cli::try_parse_from(words(flags)).is_err(), "{flags}");
     }
 }
 

@@ -1,7 +1,7 @@
 //! `e2d why`: the decision logs of the cluster or of one node.
 
 use super::exit::Failure;
-use super::member_names::invalid_member;
+use super::member_names::{MemberRef, invalid_member};
 use super::output::{Format, json, note, print};
 use super::rpc;
 use super::site::SiteArgs;
@@ -17,7 +17,7 @@ use e2d_terminal::conventions::Flags as _;
 use std::time::Duration;
 use tonic::transport::Channel;
 
-const HELP: &str = "\
+pub const HELP: &str = "\
 Merges the decision logs of all nodes, and needs no quorum. Nodes whose log is missing are named on stderr, and do not \
 change the exit code. If the daemon is down, only this node's log is shown.
 
@@ -41,7 +41,7 @@ pub struct WhyArgs {
     pub site: SiteArgs,
     /// Show only entries about this member, by name or ID
     #[arg(value_name = "MEMBER")]
-    pub member: Option<MemberId>,
+    pub member: Option<MemberRef>,
     /// Number of most recent entries to show
     #[arg(long, value_name = "NUMBER", default_value_t = 50)]
     pub last: u32,
@@ -53,26 +53,23 @@ pub struct WhyArgs {
     pub local: bool,
     #[arg(output_flag())]
     pub output: Format,
-}
-
-// The flags that `WhyArgs` cannot take without breaking its released shape.
-#[derive(Debug, Default, Args)]
-pub(super) struct WhyDetail {
     /// Also show routine steps, such as periodic snapshots and brief waits
     #[arg(long)]
-    all: bool,
+    pub all: bool,
 }
 
 impl WhyArgs {
     /// Prints the decisions, oldest first.
     pub fn execute(&self) -> Result<(), Failure> {
-        self.execute_with(&WhyDetail::default(), None)
-    }
+        // The table also covers former members, whose names only the decision logs have.
+        let name = self.member.as_ref().and_then(MemberRef::name).filter(|_| self.output == Format::Table);
+        let member = match &self.member {
+            Some(member) if name.is_none() => Some(member.resolve(&self.site)?),
+            _ => None,
+        };
 
-    /// `name` is the MEMBER argument, unless that is a full ID.
-    pub(super) fn execute_with(&self, detail: &WhyDetail, name: Option<&str>) -> Result<(), Failure> {
         let site = self.site.read(std::env::vars_os())?;
-        let request = DecisionsRequest { containing: self.member.map(|member| member.to_string()), last: self.last };
+        let request = DecisionsRequest { containing: member.map(|member| member.to_string()), last: self.last };
         match self.output {
             Format::Json if self.cluster => rpc::block_on(self.print_cluster_json(&site, &request)),
             Format::Json => print(&json(&read_local(&site, &request)?)?),
@@ -81,7 +78,7 @@ impl WhyArgs {
                     Some(name) => rpc::block_on(self.summarize_member(&site, name))?,
                     None => rpc::block_on(self.summarize(&site, request.containing, self.last))?,
                 };
-                self.print_table(&site, &summary, detail)
+                self.print_table(&site, &summary)
             }
         }
     }
@@ -120,11 +117,11 @@ impl WhyArgs {
         }
     }
 
-    fn print_table(&self, site: &SiteConfig, summary: &Summary, detail: &WhyDetail) -> Result<(), Failure> {
-        let is_shown = |row: &Row| detail.all || !row.is_routine;
+    fn print_table(&self, site: &SiteConfig, summary: &Summary) -> Result<(), Failure> {
+        let is_shown = |row: &Row| self.all || !row.is_routine;
         print(&table(&summary.select(self.last as usize, is_shown), !self.local))?;
 
-        match (summary.rows.is_empty(), self.member) {
+        match (summary.rows.is_empty(), &self.member) {
             (true, Some(_)) => note("no decision mentions this member; pass its name or its full ID"),
             (true, None) => note(&format!("{} has no readable decisions; check --data-dir", site.data_dir)),
             (false, _) => {}

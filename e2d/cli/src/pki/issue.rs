@@ -84,7 +84,7 @@ pub struct IssueArgs {
     pub issuer: IssuerArgs,
 }
 
-fn file_name(text: &str) -> Result<String, String> {
+pub fn file_name(text: &str) -> Result<String, String> {
     let is_name = !text.is_empty() && !text.starts_with('.') && !text.contains('/');
     if is_name {
         Ok(text.to_owned())

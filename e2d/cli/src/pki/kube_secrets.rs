@@ -16,11 +16,14 @@ use jiff::Timestamp;
 use plan::{PlanError, Wanted};
 use std::collections::BTreeMap;
 
-pub(crate) const NAME: &str = "kube-secrets";
-
 #[derive(Debug, Clone, Args)]
 #[command(group = ArgGroup::new("wanted").required(true).multiple(true))]
-pub(crate) struct KubeSecretsArgs {
+#[command(
+    after_help = "Runs in a Pod, whose service account must be able to get, create and update the Secrets in its namespace. \
+    Safe to repeat: the gossip key and the CA are never replaced, and valid certificates are kept.\n\n\
+    Example:\n  e2d pki kube-secrets etcd --gossip-key --hosts etcd,etcd-0.etcd.shop.svc.cluster.local"
+)]
+pub struct KubeSecretsArgs {
     /// Start of the Secrets' names
     #[arg(value_name = "PREFIX", value_parser = prefix)]
     prefix: String,
@@ -32,16 +35,6 @@ pub(crate) struct KubeSecretsArgs {
     hosts: Option<Hosts>,
 }
 
-pub(crate) fn command() -> clap::Command {
-    KubeSecretsArgs::augment_args(clap::Command::new(NAME))
-        .about("Create a cluster's keys as Kubernetes Secrets, and renew its certificates")
-        .after_help(
-            "Runs in a Pod, whose service account must be able to get, create and update the Secrets in its namespace. \
-            Safe to repeat: the gossip key and the CA are never replaced, and valid certificates are kept.\n\n\
-            Example:\n  e2d pki kube-secrets etcd --gossip-key --hosts etcd,etcd-0.etcd.shop.svc.cluster.local",
-        )
-}
-
 fn prefix(text: &str) -> Result<String, &'static str> {
     let is_allowed = |character: char| matches!(character, 'a'..='z' | '0'..='9' | '-' | '.');
     let is_name = text.starts_with(|first: char| first.is_ascii_alphanumeric()) && text.chars().all(is_allowed);
@@ -50,7 +43,7 @@ fn prefix(text: &str) -> Result<String, &'static str> {
 }
 
 impl KubeSecretsArgs {
-    pub(crate) fn execute(&self) -> Result<(), Failure> {
+    pub(super) fn execute(&self) -> Result<(), Failure> {
         let hosts = self.hosts.as_ref().map(|Hosts(hosts)| hosts);
         let wanted = Wanted { prefix: &self.prefix, gossip_key: self.gossip_key, hosts };
 

@@ -11,6 +11,7 @@ use crate::output::{note, print};
 use crate::snapshot::{Catalog, store_failure};
 use crate::{cluster_request, rpc};
 use e2d_backup::store::StoreError;
+use e2d_core::base::id::MemberId;
 use e2d_core::decision::step::NewBranch;
 use e2d_core::protocol::branches;
 use e2d_core::state::branches::BranchId;
@@ -37,7 +38,12 @@ enum RevivalError {
 ///
 /// Without `--yes`, the request is a dry run: this prints a preview and succeeds. With `--yes`, the daemon records the
 /// request, the nodes carry it out, and this waits until the cluster serves clients again.
-pub(super) async fn restore(args: &RestoreArgs, site: &SiteConfig, catalog: &Catalog) -> Result<(), Failure> {
+pub(super) async fn restore(
+    args: &RestoreArgs,
+    lost: &[MemberId],
+    site: &SiteConfig,
+    catalog: &Catalog,
+) -> Result<(), Failure> {
     let Some(lineage) = catalog.lineage()? else {
         let hint = "run `e2d status` on a node for the next step, or use `e2d restore --into DIR`";
         return Err(Failure::failed_with_hint(NoLineageError { store: catalog.store.describe() }, hint)
@@ -51,7 +57,7 @@ pub(super) async fn restore(args: &RestoreArgs, site: &SiteConfig, catalog: &Cat
 
     let request = EndRequest {
         will: Will::Restore.into(),
-        lost: args.lost.iter().map(ToString::to_string).collect(),
+        lost: lost.iter().map(ToString::to_string).collect(),
         archive: source.listed.archive.id.to_string(),
         revision: source.revision.0,
         dry_run: !args.yes,

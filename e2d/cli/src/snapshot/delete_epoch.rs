@@ -14,7 +14,7 @@ use e2d_core::state::lineage::Lineage;
 use e2d_runtime::store::agent_store::prefix;
 
 #[derive(Clone, Copy, Debug, Default, Args)]
-pub(crate) struct DeleteEpoch {
+pub struct DeleteEpoch {
     /// Delete all backups of this ended epoch of an agent's store, in place of the expired ones
     #[arg(long, value_name = "EPOCH")]
     pub(super) delete_epoch: Option<u64>,

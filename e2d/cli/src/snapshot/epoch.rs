@@ -8,7 +8,7 @@ use clap::Args;
 use e2d_runtime::store::scope::{EpochRef, Scope, ScopeError};
 
 #[derive(Clone, Copy, Debug, Default, Args)]
-pub(crate) struct EpochFlag {
+pub struct EpochFlag {
     /// Epoch of an agent's backups, or `latest` [default: that of the time or revision, or else the latest]
     #[arg(long, value_name = "EPOCH", global = true)]
     pub(crate) epoch: Option<EpochRef>,

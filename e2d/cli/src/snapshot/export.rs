@@ -4,7 +4,7 @@
 
 use super::catalog::{Catalog, exit_of, short_id};
 use super::{SnapshotArgs, SnapshotRef, scratch_dir};
-use crate::Root;
+use crate::Cli;
 use crate::code::{Code, failure};
 use crate::exit::{Exit, Failure};
 use crate::output::{Format, json, note, print};
@@ -12,6 +12,7 @@ use crate::restore::source::{Selector, Source};
 use crate::restore::{self, auth};
 use camino::{Utf8Path, Utf8PathBuf};
 use clap::Args;
+use clap::CommandFactory as _;
 use clap::error::ErrorKind;
 use e2d_backup::delta::ReplayError;
 use e2d_backup::legacy::PutError;
@@ -27,9 +28,9 @@ use jiff::Timestamp;
 /// Leaves room for etcd's revision, a signed 64-bit integer, to grow.
 const MAX_BUMP: u64 = 1 << 60;
 
-#[derive(Debug, Default, Args)]
+#[derive(Debug, Clone, Args)]
 #[group(skip)]
-pub(crate) struct ExportFlags {
+pub struct ExportFlags {
     #[command(flatten)]
     pub(super) point: ExportPoint,
     /// Raise the revision by this much and mark the history as compacted, for restore tools that cannot
@@ -40,7 +41,7 @@ pub(crate) struct ExportFlags {
     keep_history: bool,
 }
 
-#[derive(Debug, Default, Args)]
+#[derive(Debug, Clone, Args)]
 #[group(multiple = false)]
 pub(super) struct ExportPoint {
     /// Include all the deltas after the snapshot
@@ -105,7 +106,7 @@ impl ExportPoint {
             SnapshotRef::Newest => self.selector(snapshot).source(catalog).await,
             SnapshotRef::Prefix(_) if self.is_explicit() => {
                 let message = "--revision and --at choose the snapshot, and cannot be used with a snapshot ID";
-                Err(Failure::Usage(Root::command().error(ErrorKind::ArgumentConflict, message)))
+                Err(Failure::Usage(Cli::command().error(ErrorKind::ArgumentConflict, message)))
             }
             SnapshotRef::Prefix(_) => Source::with_all_deltas(catalog, catalog.find_good(snapshot)?).await,
         }

@@ -5,8 +5,7 @@ use crate::code::CoreCode;
 use crate::exit::{Exit, Failure};
 use crate::output::{Format, json, note, print};
 use crate::rpc;
-use camino::{Utf8Path, Utf8PathBuf};
-use clap::{Arg, ArgMatches, Args, Command, FromArgMatches, value_parser};
+use camino::Utf8Path;
 use e2d_backup::database::{Database, DatabaseError, Facts};
 use e2d_etcd::client::{CallError, Client, Kind, MemberAddress};
 use e2d_etcd::{datadir, socket};
@@ -19,40 +18,6 @@ use tempfile::NamedTempFile;
 
 /// The timeout for each chunk of etcd's snapshot stream.
 const CHUNK_TIMEOUT: Duration = Duration::from_secs(30);
-
-/// The `FILE` of `snapshot save`. It is parsed separately because `SnapshotVerb::Save` is a public unit variant.
-#[derive(Debug, Clone, Default)]
-pub struct SaveFile(pub Option<Utf8PathBuf>);
-
-impl SaveFile {
-    pub(super) fn argument() -> Arg {
-        Arg::new("file")
-            .value_name("FILE")
-            .value_parser(value_parser!(Utf8PathBuf))
-            .help("Write a plain etcd snapshot to this file, as etcdctl does, instead of to the backup store")
-    }
-}
-
-impl FromArgMatches for SaveFile {
-    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
-        Ok(Self(matches.subcommand_matches("save").and_then(|save| save.get_one("file")).cloned()))
-    }
-
-    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
-        *self = Self::from_arg_matches(matches)?;
-        Ok(())
-    }
-}
-
-impl Args for SaveFile {
-    fn augment_args(command: Command) -> Command {
-        command
-    }
-
-    fn augment_args_for_update(command: Command) -> Command {
-        command
-    }
-}
 
 #[derive(Debug, thiserror::Error)]
 enum SaveError {
