@@ -8,6 +8,7 @@ use super::rpc;
 use super::site::SiteArgs;
 use clap::Args;
 use e2d_runtime::admin::Target;
+use e2d_runtime::proto::conventions::DaemonStatus as _;
 use e2d_runtime::proto::{DefragmentRequest, StatusRequest};
 use indicatif::BinaryBytes;
 use std::time::Duration;
@@ -33,7 +34,7 @@ impl DefragArgs {
         } else {
             let request = Target::Leader.request(StatusRequest {});
             let mut status = rpc::call(&self.site, async |mut client| client.status(request).await)?;
-            if status.is_agent() {
+            if status.daemon().is_agent() {
                 return Err(rpc::unsupported_by_agent("use `etcdctl defrag`"));
             }
 

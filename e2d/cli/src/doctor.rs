@@ -60,7 +60,7 @@ impl DoctorArgs {
     }
 
     async fn check_supervisor(&self) -> Result<Vec<Check>, Failure> {
-        let mut config = self.run.draft()?.with_host(config::default_route_address)?;
+        let mut config = config::RunConfig::for_this_host(self.run.draft()?)?;
         let is_store_named = self.run.is_store_named()?;
 
         let status = rpc::try_status(&config.site.socket()).await;

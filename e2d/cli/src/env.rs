@@ -13,6 +13,7 @@ use clap::Args;
 use e2d_core::state::local_state::SavedClusterState;
 use e2d_runtime::config::{self, ClientConfig, KeyPair};
 use e2d_runtime::proto::StatusReply;
+use e2d_runtime::proto::conventions::DaemonStatus as _;
 use e2d_runtime::status::code::Code;
 use e2d_runtime::status::disk;
 use e2d_terminal::conventions::Flags as _;
@@ -61,7 +62,7 @@ impl EnvArgs {
 
         let socket = self.site.socket_path(&access.site);
         let endpoints = match rpc::block_on(rpc::status(&socket)) {
-            Ok(reply) if reply.is_agent() => {
+            Ok(reply) if reply.daemon().is_agent() => {
                 return Err(rpc::unsupported_by_agent(
                     "give etcdctl the endpoints and certificates that the agent has",
                 ));

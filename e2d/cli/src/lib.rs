@@ -93,7 +93,7 @@ pub mod parsers {
     pub use crate::restore::{point_in_time, revision};
 }
 
-use e2d_runtime::config::{DraftConfig, RawConfig, Warning};
+use e2d_runtime::config::{self, DraftConfig, RawConfig, Warning};
 use std::sync::Once;
 
 /// Logs the warnings of a valid configuration. Call it after [`logging::start`].
@@ -112,7 +112,7 @@ fn log_each(warnings: &[Warning]) {
 fn print_warnings(given: &RawConfig) {
     static PRINTED: Once = Once::new();
     PRINTED.call_once(|| {
-        for Warning { message, hint } in given.suspicious_values() {
+        for Warning { message, hint } in config::suspicious_values(given) {
             output::note(&format!("warning: {}: {message}; {hint}", e2d_runtime::status::code::Code::ConfigWarning));
         }
     });

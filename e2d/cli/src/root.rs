@@ -136,11 +136,11 @@ fn run_daemon(args: &RunArgs, verbose: bool) -> Result<(), Failure> {
     let given = args.raw_config(verbose, std::env::vars_os());
     let given = given.read_file().map_err(config::InvalidConfigError::from)?;
     let draft = config::parse(&given)?;
-    let unused = given.check_unused(config::keys::agent::own(), "e2d agent")?;
+    let unused = config::check_unused(&given, config::keys::agent::own(), "e2d agent")?;
 
     logging::start(draft.log());
     log_warnings(&draft);
     log_each(&unused);
 
-    e2d_runtime::supervisor::supervise(draft.with_host(config::default_route_address)?)
+    e2d_runtime::supervisor::supervise(config::RunConfig::for_this_host(draft)?)
 }

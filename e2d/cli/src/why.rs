@@ -10,8 +10,9 @@ use e2d_core::base::id::MemberId;
 use e2d_runtime::config::SiteConfig;
 use e2d_runtime::diagnostics::timeline::{self, Gap, Node, Row, Summary, Timeline};
 use e2d_runtime::node::journal::{Entry, Journal};
+use e2d_runtime::proto::StatusReply;
 use e2d_runtime::proto::admin_client::AdminClient;
-use e2d_runtime::proto::{DecisionsRequest, StatusReply};
+use e2d_runtime::proto::conventions::DecisionsQuery;
 use e2d_runtime::status::{disk, label, text};
 use e2d_terminal::conventions::Flags as _;
 use std::time::Duration;
@@ -69,25 +70,26 @@ impl WhyArgs {
         };
 
         let site = self.site.read(std::env::vars_os())?;
-        let request = DecisionsRequest { containing: member.map(|member| member.to_string()), last: self.last };
+        let containing = member.map(|member| member.to_string());
+        let query = DecisionsQuery::new(containing.as_deref(), self.last);
         match self.output {
-            Format::Json if self.cluster => rpc::block_on(self.print_cluster_json(&site, &request)),
-            Format::Json => print(&json(&read_local(&site, &request)?)?),
+            Format::Json if self.cluster => rpc::block_on(self.print_cluster_json(&site, &query)),
+            Format::Json => print(&json(&read_local(&site, &query)?)?),
             Format::Table => {
                 let summary = match name {
                     Some(name) => rpc::block_on(self.summarize_member(&site, name))?,
-                    None => rpc::block_on(self.summarize(&site, request.containing, self.last))?,
+                    None => rpc::block_on(self.summarize(&site, containing, self.last))?,
                 };
                 self.print_table(&site, &summary)
             }
         }
     }
 
-    async fn print_cluster_json(&self, site: &SiteConfig, request: &DecisionsRequest) -> Result<(), Failure> {
-        let on_disk = read_local(site, request)?;
+    async fn print_cluster_json(&self, site: &SiteConfig, query: &DecisionsQuery) -> Result<(), Failure> {
+        let on_disk = read_local(site, query)?;
         let (daemon, status) = self.connect(site).await;
         let nodes = self.nodes(site, &status);
-        let Timeline { mut events, gaps } = timeline::collect(daemon, &nodes, request, Ok(on_disk)).await;
+        let Timeline { mut events, gaps } = timeline::collect(daemon, &nodes, query, Ok(on_disk)).await;
 
         events.drain(..events.len().saturating_sub(self.last as usize));
         print(&json(&events)?)?;
@@ -96,11 +98,11 @@ impl WhyArgs {
     }
 
     async fn summarize(&self, site: &SiteConfig, containing: Option<String>, last: u32) -> Result<Summary, Failure> {
-        let request = timeline::with_context(&DecisionsRequest { containing, last });
-        let on_disk = read_local(site, &request)?;
+        let query = timeline::with_context(DecisionsQuery::new(containing.as_deref(), last));
+        let on_disk = read_local(site, &query)?;
         let (daemon, status) = self.connect(site).await;
         let nodes = self.nodes(site, &status);
-        Ok(Box::pin(timeline::summarize(daemon, &status, &nodes, &request, Ok(on_disk))).await)
+        Ok(Box::pin(timeline::summarize(daemon, &status, &nodes, &query, Ok(on_disk))).await)
     }
 
     /// A name stands for several IDs after a replacement, so this reads the whole logs and filters them here.
@@ -158,9 +160,9 @@ impl WhyArgs {
     }
 }
 
-fn read_local(site: &SiteConfig, request: &DecisionsRequest) -> Result<Vec<Entry>, Failure> {
+fn read_local(site: &SiteConfig, query: &DecisionsQuery) -> Result<Vec<Entry>, Failure> {
     let state_dir = e2d_etcd::datadir::state_dir(&site.data_dir);
-    let entries = Journal::new(&state_dir).read(request.containing.as_deref(), request.last as usize);
+    let entries = Journal::new(&state_dir).read(query);
     entries.map_err(|error| disk::unreadable(state_dir, error))
 }
 

@@ -33,7 +33,7 @@ pub use error::hide_credentials;
 pub use error::{ConfigError, InvalidConfigError, Origin, ValueError, Warning};
 pub use file::{ConfigFile, MAX_SIZE_BYTES};
 pub use network::{GossipKeys, KeyPair, Keys, MetricsTransport, Network, Security};
-pub use raw::RawConfig;
+pub use raw::{RawConfig, check_unused, sets_any, suspicious_values};
 pub use released::{ClientAccess, Config, Site, Snapshots, client_access, site};
 pub use resolve::parse_agent;
 pub use resolve::parse_client;
@@ -81,6 +81,17 @@ pub struct RunConfig {
     /// The backup schedule.
     pub snapshots: Schedule,
     pub(crate) log: Log,
+}
+
+impl RunConfig {
+    /// Completes a draft with this machine's address.
+    pub fn for_this_host(draft: DraftConfig) -> Result<Self, InvalidConfigError> {
+        draft.with_host(default_route_address)
+    }
+
+    pub fn replica(&self) -> Option<&Replica> {
+        self.cluster.replica.as_ref()
+    }
 }
 
 /// The settings that the daemon shares with client commands: the data directory, the backup store, the etcd binaries
@@ -211,7 +222,7 @@ pub struct Cluster {
     size: Size,
     seeds: Vec<Seed>,
     discovery: Option<Discovery>,
-    pub replica: Option<Replica>,
+    pub(crate) replica: Option<Replica>,
     pub(crate) restore_from: Option<RestoreFrom>,
 }
 

@@ -12,7 +12,7 @@ pub(super) async fn check(args: &RunArgs) -> Result<Option<Vec<Check>>, Failure>
     let mut given = args.raw_config(false, std::env::vars_os()).read_file().map_err(InvalidConfigError::from)?;
     let Ok(site) = config::parse_site(&given) else { return Ok(None) };
 
-    let has_agent_settings = given.sets_any(keys::agent::own());
+    let has_agent_settings = config::sets_any(&given, keys::agent::own());
     if !is_agent(&given, &site, has_agent_settings).await {
         return Ok(None);
     }
@@ -40,7 +40,7 @@ async fn is_agent(given: &RawConfig, site: &SiteConfig, has_agent_settings: bool
     }
 
     let has_etcd_data = site.data_dir.join("member").exists();
-    let has_run_settings = given.sets_any(keys::all().filter(|key| keys::agent::shared(key).is_none()));
+    let has_run_settings = config::sets_any(given, keys::all().filter(|key| keys::agent::shared(key).is_none()));
     if has_etcd_data || has_run_settings {
         return false;
     }

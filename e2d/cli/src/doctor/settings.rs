@@ -29,7 +29,7 @@ pub(super) fn align(config: &mut RunConfig, is_store_named: bool, daemon: Option
 
     let mut checks = Vec::new();
     checks.extend(align_primary(config, is_store_named, primary.map_or(NO_STORE, |primary| &primary.url)));
-    checks.extend(compare_replica(config.cluster.replica.as_ref(), replica.map_or(NO_STORE, |replica| &replica.url)));
+    checks.extend(compare_replica(config.replica(), replica.map_or(NO_STORE, |replica| &replica.url)));
     checks
 }
 

@@ -1,6 +1,7 @@
 //! Reads the decision log for the admin API.
 
 use crate::node::journal::{Entry, Journal};
+use crate::proto::conventions::DecisionsQuery;
 use crate::proto::{Decision, DecisionsReply, DecisionsRequest};
 use prost::Message as _;
 use std::io;
@@ -9,7 +10,7 @@ use std::io;
 const MAX_BYTES: usize = 768 * 1024;
 
 pub(super) async fn read(journal: Journal, request: DecisionsRequest) -> io::Result<DecisionsReply> {
-    let read = move || journal.read(request.containing.as_deref(), request.last as usize);
+    let read = move || journal.read(&DecisionsQuery::decode(&request));
     tokio::task::spawn_blocking(read).await?.map(reply)
 }
 

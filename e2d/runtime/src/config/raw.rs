@@ -99,20 +99,6 @@ impl RawConfig {
         self.file.as_ref().map_or(Ok((Vec::new(), Vec::new())), ConfigFile::entries)
     }
 
-    /// Returns a warning for each effective value that is probably a mistake.
-    pub fn suspicious_values(&self) -> Vec<Warning> {
-        let (entries, _) = self.entries().unwrap_or_default();
-        let mut warnings = Vec::new();
-        for key in keys::known() {
-            let mut values = self.raw_values(key, &entries).ok().flatten().unwrap_or_default();
-            // Every command prints these warnings, and etcdctl's variables may not be meant for e2d.
-            values.retain(|(_, origin)| !matches!(origin, Origin::Variable(name) if !name.starts_with(PREFIX)));
-            warnings.extend(values.iter().filter_map(|(text, origin)| suspicious::setting(key, text, origin)));
-        }
-        warnings.extend_from_slice(&self.aws_warnings);
-        warnings
-    }
-
     /// Returns a warning for each `E2D_*` variable that matches no key.
     pub(super) fn unknown_variables(&self) -> Vec<Warning> {
         let known: Vec<String> = keys::known().flat_map(Decl::variables).collect();
@@ -145,37 +131,6 @@ impl RawConfig {
         ignored.map(|name| Warning { message: format!("variable {name} is ignored"), hint: hint.into() }).collect()
     }
 
-    /// Treats keys that only the command `owner` has as unknown: an error in the file, and a warning as a variable.
-    pub fn check_unused(
-        &self,
-        unused: impl Iterator<Item = &'static Decl>,
-        owner: &str,
-    ) -> Result<Vec<Warning>, InvalidConfigError> {
-        let (entries, _) = self.entries()?;
-        let hint = || format!("remove it; only `{owner}` has this setting");
-
-        let mut problems = Vec::new();
-        let mut warnings = Vec::new();
-        for key in unused {
-            if let Some(entry) = entries.iter().find(|entry| entry.key.name == key.name) {
-                let name = format!("{:?}", key.name);
-                problems.push(ConfigError::UnknownKey { name, origin: entry.origin.clone(), hint: hint() });
-            }
-            for name in key.variables().filter(|name| self.variables.iter().any(|(set, _)| set == name.as_str())) {
-                warnings.push(Warning { message: format!("variable {name} is ignored"), hint: hint() });
-            }
-        }
-
-        if problems.is_empty() { Ok(warnings) } else { Err(InvalidConfigError { problems }) }
-    }
-
-    /// Returns whether a flag, an `E2D_*` variable or the file sets one of these keys.
-    pub fn sets_any(&self, mut keys: impl Iterator<Item = &'static Decl>) -> bool {
-        let own = Self { etcdctl: Vec::new(), ..self.clone() };
-        let (entries, _) = own.entries().unwrap_or_default();
-        keys.any(|key| !matches!(own.raw_values(key, &entries), Ok(None)))
-    }
-
     fn flag_or_variable_values(&self, key: &'static Decl) -> Result<Option<RawValues>, ConfigError> {
         let mut found = Vec::new();
         for name in key.flags() {
@@ -201,6 +156,51 @@ impl RawConfig {
 
         if found.is_empty() { Ok(None) } else { check_conflicts(key, found).map(|values| Some(split(key, &values))) }
     }
+}
+
+/// Returns a warning for each effective value that is probably a mistake.
+pub fn suspicious_values(raw: &RawConfig) -> Vec<Warning> {
+    let (entries, _) = raw.entries().unwrap_or_default();
+    let mut warnings = Vec::new();
+    for key in keys::known() {
+        let mut values = raw.raw_values(key, &entries).ok().flatten().unwrap_or_default();
+        // Every command prints these warnings, and etcdctl's variables may not be meant for e2d.
+        values.retain(|(_, origin)| !matches!(origin, Origin::Variable(name) if !name.starts_with(PREFIX)));
+        warnings.extend(values.iter().filter_map(|(text, origin)| suspicious::setting(key, text, origin)));
+    }
+    warnings.extend_from_slice(&raw.aws_warnings);
+    warnings
+}
+
+/// Treats keys that only the command `owner` has as unknown: an error in the file, and a warning as a variable.
+pub fn check_unused(
+    raw: &RawConfig,
+    unused: impl Iterator<Item = &'static Decl>,
+    owner: &str,
+) -> Result<Vec<Warning>, InvalidConfigError> {
+    let (entries, _) = raw.entries()?;
+    let hint = || format!("remove it; only `{owner}` has this setting");
+
+    let mut problems = Vec::new();
+    let mut warnings = Vec::new();
+    for key in unused {
+        if let Some(entry) = entries.iter().find(|entry| entry.key.name == key.name) {
+            let name = format!("{:?}", key.name);
+            problems.push(ConfigError::UnknownKey { name, origin: entry.origin.clone(), hint: hint() });
+        }
+        for name in key.variables().filter(|name| raw.variables.iter().any(|(set, _)| set == name.as_str())) {
+            warnings.push(Warning { message: format!("variable {name} is ignored"), hint: hint() });
+        }
+    }
+
+    if problems.is_empty() { Ok(warnings) } else { Err(InvalidConfigError { problems }) }
+}
+
+/// Returns whether a flag, an `E2D_*` variable or the file sets one of these keys.
+pub fn sets_any(raw: &RawConfig, mut keys: impl Iterator<Item = &'static Decl>) -> bool {
+    let own = RawConfig { etcdctl: Vec::new(), ..raw.clone() };
+    let (entries, _) = own.entries().unwrap_or_default();
+    keys.any(|key| !matches!(own.raw_values(key, &entries), Ok(None)))
 }
 
 fn text(key: &'static Decl, value: &OsStr, origin: Origin) -> Result<String, ConfigError> {

@@ -52,7 +52,8 @@ pub fn parse(raw: &RawConfig) -> Result<DraftConfig, InvalidConfigError> {
     }
     let draft = reader.finish(draft)?;
 
-    let mut warnings = [raw.unknown_variables(), raw.etcd_warnings.clone(), raw.suspicious_values()].concat();
+    let mut warnings =
+        [raw.unknown_variables(), raw.etcd_warnings.clone(), crate::config::suspicious_values(raw)].concat();
     warnings.extend(draft.wildcard_warning(raw));
     Ok(DraftConfig { warnings, ..draft })
 }
@@ -165,7 +166,7 @@ impl DraftConfig {
     }
 
     /// Like [`Self::resolve_host`], for any configuration.
-    pub fn with_host(
+    pub(crate) fn with_host(
         self,
         default_route: impl FnOnce() -> Result<IpAddr, RouteError>,
     ) -> Result<RunConfig, InvalidConfigError> {

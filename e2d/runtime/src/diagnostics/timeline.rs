@@ -20,8 +20,9 @@ pub use summary::summarize;
 pub use summary::with_context;
 
 use crate::admin::{self, Target};
-use crate::node::journal::{Entry, WITH_NOTES};
+use crate::node::journal::Entry;
 use crate::proto::admin_client::AdminClient;
+use crate::proto::conventions::DecisionsQuery;
 use crate::proto::{DecisionsReply, DecisionsRequest};
 use crate::status::code::Code;
 use serde::Serialize;
@@ -62,15 +63,15 @@ type Log = Result<DecisionsReply, String>;
 pub async fn collect(
     daemon: Option<AdminClient<Channel>>,
     nodes: &[Node],
-    request: &DecisionsRequest,
+    query: &DecisionsQuery,
     on_disk: Result<Vec<Entry>, String>,
 ) -> Timeline {
     let mut calls = JoinSet::new();
     for node in nodes {
         let daemon = daemon.clone();
         let node = node.clone();
-        let request = request.clone();
-        calls.spawn(async move { (fetch(daemon, &node, request).await, node) });
+        let query = query.clone();
+        calls.spawn(async move { (fetch(daemon, &node, query).await, node) });
     }
     let mut logs = calls.join_all().await;
 
@@ -82,16 +83,14 @@ pub async fn collect(
     merge(logs)
 }
 
-async fn fetch(daemon: Option<AdminClient<Channel>>, node: &Node, request: DecisionsRequest) -> Log {
-    let reply = call(daemon.clone(), node, request.clone()).await?;
+async fn fetch(daemon: Option<AdminClient<Channel>>, node: &Node, query: DecisionsQuery) -> Log {
+    let reply = call(daemon.clone(), node, query.encode()).await?;
 
     // A daemon that predates notes finds nothing when it is asked for them.
-    match request.containing.as_deref().and_then(|filter| filter.strip_prefix(WITH_NOTES)) {
-        Some(filter) if reply.decisions.is_empty() => {
-            call(daemon, node, DecisionsRequest { containing: Some(filter.to_owned()), last: request.last }).await
-        }
-        _ => Ok(reply),
+    if query.with_notes && reply.decisions.is_empty() {
+        return call(daemon, node, DecisionsQuery { with_notes: false, ..query }.encode()).await;
     }
+    Ok(reply)
 }
 
 async fn call(daemon: Option<AdminClient<Channel>>, node: &Node, request: DecisionsRequest) -> Log {

@@ -7,6 +7,7 @@ mod topic;
 
 pub(crate) use topic::Topic;
 
+use crate::proto::conventions::DecisionsQuery;
 use camino::{Utf8Path, Utf8PathBuf};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -16,9 +17,6 @@ use std::os::unix::fs::OpenOptionsExt as _;
 
 /// The size at which the log is rotated. One previous file is kept.
 const MAX_BYTES: u64 = 1024 * 1024;
-/// The prefix of a filter that also selects notes. The released `DecisionsRequest` cannot take a new field. No line
-/// contains a newline, so this changes no other filter's result, and an older daemon replies with no entries.
-pub(crate) const WITH_NOTES: &str = "\nnotes\n";
 /// The decision name of an entry that carries a note.
 const NOTE: &str = "note";
 
@@ -123,13 +121,8 @@ impl Journal {
         OpenOptions::new().create(true).append(true).mode(0o600).open(&self.path)?.write_all(&line)
     }
 
-    /// Returns the newest `last` entries that contain `about`, oldest first. Skips malformed lines, which a crash can
-    /// leave. A missing log is empty. If `about` starts with [`WITH_NOTES`], the entries' notes are added.
-    pub fn read(&self, about: Option<&str>, last: usize) -> io::Result<Vec<Entry>> {
-        let about = about.unwrap_or_default();
-        let wants_notes = about.starts_with(WITH_NOTES);
-        let about = about.trim_start_matches(WITH_NOTES);
-
+    /// Returns the selected entries, oldest first. Skips malformed lines, which a crash can leave. A missing log is empty.
+    pub fn read(&self, query: &DecisionsQuery) -> io::Result<Vec<Entry>> {
         let mut entries = Vec::new();
         for path in [self.path.with_extension("log.1"), self.path.clone()] {
             let text = match std::fs::read(&path) {
@@ -138,20 +131,22 @@ impl Journal {
                 Err(error) => return Err(error),
             };
             for line in text.lines() {
-                if line.contains(about)
+                if line.contains(&query.containing)
                     && let Ok(EntryLine::<Entry> { entry, topic }) = serde_json::from_str(line)
                 {
-                    let topic = serde_json::from_value(topic).ok().filter(|_| wants_notes);
+                    let topic = serde_json::from_value(topic).ok().filter(|_| query.with_notes);
                     let note = topic.map(|topic| Note::Topic(topic).to_entry(entry.at));
                     entries.push(entry);
                     entries.extend(note);
-                } else if wants_notes && let Ok(NoteLine { at, note }) = serde_json::from_str(line) {
+                } else if query.with_notes
+                    && let Ok(NoteLine { at, note }) = serde_json::from_str(line)
+                {
                     entries.push(note.to_entry(at));
                 }
             }
         }
 
-        keep_newest(&mut entries, last);
+        keep_newest(&mut entries, query.last as usize);
         Ok(entries)
     }
 }
@@ -189,11 +184,11 @@ mod tests {
         let journal = Journal::new(Utf8Path::from_path(dir.path()).unwrap());
         let old = r#"{"at":"2025-01-01T00:00:00Z","decision":"birth","act":"x","outcome":"waits"}"#;
         std::fs::write(&journal.path, format!("{old}\n")).unwrap();
-        let old = journal.read(None, 9).unwrap().remove(0);
+        let old = journal.read(&DecisionsQuery::new(None, 9)).unwrap().remove(0);
         assert_eq!(old.reasons.len(), 0);
         let new = Entry { reasons: vec!["FromTheFuture".into()], ..old };
         journal.append(&new, None).unwrap();
-        assert_eq!(journal.read(Some("FromTheFuture"), 9).unwrap(), [new]);
+        assert_eq!(journal.read(&DecisionsQuery::new(Some("FromTheFuture"), 9)).unwrap(), [new]);
     }
 
     #[test]
@@ -215,9 +210,10 @@ mod tests {
             journal.append_note(ended.clone()).unwrap();
         }
 
-        assert_eq!(journal.read(None, 9).unwrap(), [wait("first"), wait("second")]);
+        assert_eq!(journal.read(&DecisionsQuery::new(None, 9)).unwrap(), [wait("first"), wait("second")]);
         for (about, last, expected) in [("", 1, "second"), ("first", 9, "first")] {
-            let read = journal.read(Some(&format!("{WITH_NOTES}{about}")), last).unwrap();
+            let read =
+                journal.read(&DecisionsQuery { with_notes: true, ..DecisionsQuery::new(Some(about), last) }).unwrap();
             let notes: Vec<_> = read.iter().map(Entry::note).collect();
             assert_eq!(
                 notes,
@@ -241,8 +237,8 @@ mod tests {
         (0..400).for_each(|n| journal.append(&entry(n), None).unwrap());
         let size = |name: &str| std::fs::metadata(dir.path().join(name)).unwrap().len();
         assert!(size("decisions.log") + size("decisions.log.1") < 3 * MAX_BYTES);
-        assert_eq!(journal.read(Some("act 398 "), 9).unwrap().len(), 1);
-        let read = journal.read(None, 2).unwrap();
+        assert_eq!(journal.read(&DecisionsQuery::new(Some("act 398 "), 9)).unwrap().len(), 1);
+        let read = journal.read(&DecisionsQuery::new(None, 2)).unwrap();
         assert_eq!(read.iter().map(|entry| &entry.act[..7]).collect::<Vec<_>>(), ["act 398", "act 399"]);
         let newest = std::fs::read_to_string(dir.path().join("decisions.log")).unwrap();
         assert!(newest.lines().last().unwrap().contains("act 399"));

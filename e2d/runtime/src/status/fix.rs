@@ -4,6 +4,7 @@ use super::members::State;
 use super::{full_disk, health};
 use crate::code::Code as Run;
 use crate::code::remedy::{self, Remedy, Row};
+use crate::proto::conventions::DaemonStatus as _;
 use crate::proto::{Fix, Recovery, StatusReply};
 use e2d_core::base::code::Code as Core;
 use jiff::Timestamp;
@@ -25,7 +26,7 @@ fn fix(reason: String, reply: &StatusReply) -> Option<Fix> {
     if reason == Run::EtcdCrashLoop.to_string() && full_disk::is_cause(reply) {
         return Some(Fix { reason, message: full_disk::FIX.to_owned(), command: String::new() });
     }
-    if reason == super::code::Code::DaemonDown.to_string() && reply.is_agent() {
+    if reason == super::code::Code::DaemonDown.to_string() && reply.daemon().is_agent() {
         return Some(Fix { reason, message: "start `e2d agent` on this node".to_owned(), command: String::new() });
     }
 

@@ -11,7 +11,8 @@ use super::text::duration;
 use super::{certificates, full_disk};
 use crate::code::Code as Run;
 use crate::code::remedy;
-use crate::proto::{AGENT_WRITER, Condition, Health, Member, StatusReply, Store};
+use crate::proto::conventions::DaemonStatus as _;
+use crate::proto::{Condition, Health, Member, StatusReply, Store};
 use e2d_agent::Code as Agent;
 use e2d_core::base::code::Code as Core;
 use e2d_core::base::quorum;
@@ -63,7 +64,7 @@ pub(crate) fn problems(reply: &StatusReply, now: Timestamp) -> Vec<Health> {
 
     for problem in certificates::problems(&reply.certificates, now) {
         // e2d did not issue an agent's certificates, so it knows no command that renews them.
-        problems.push(if reply.is_agent() { with_next(problem, "") } else { problem });
+        problems.push(if reply.daemon().is_agent() { with_next(problem, "") } else { problem });
     }
     problems.extend(reply.hold.iter().map(|hold| {
         let message = format!("automatic actions are suspended for {}: {}", duration(hold.seconds), hold.reason);
@@ -79,7 +80,7 @@ pub(crate) fn problems(reply: &StatusReply, now: Timestamp) -> Vec<Health> {
 
     // A node's backups wait for many causes, which say more than the wait does.
     let waits = [Agent::BackupPending.to_string(), Code::CopyCheckPending.to_string()];
-    let is_backup_wait = |problem: &Health| !reply.is_agent() && waits.contains(&problem.reason);
+    let is_backup_wait = |problem: &Health| !reply.daemon().is_agent() && waits.contains(&problem.reason);
 
     problems.sort_by_key(|problem| {
         let is_symptom = is_consequence(problem) || is_backup_wait(problem);
@@ -132,8 +133,8 @@ fn serving_peers(reply: &StatusReply) -> usize {
 }
 
 fn summary(reply: &StatusReply) -> String {
-    if reply.is_agent() {
-        let writer = if reply.role == AGENT_WRITER { "this agent" } else { &reply.leader };
+    if reply.daemon().is_agent() {
+        let writer = if reply.daemon().is_writer() { "this agent" } else { &reply.leader };
         return format!("the backups are current; {writer} writes them");
     }
 
@@ -165,7 +166,7 @@ pub(super) fn stalled(age: u64) -> String {
 fn alarms(reply: &StatusReply) -> impl Iterator<Item = Health> {
     reply.alarms.iter().map(|alarm| {
         // An agent repairs nothing, and its backups continue.
-        if reply.is_agent() && alarm == "NOSPACE" {
+        if reply.daemon().is_agent() && alarm == "NOSPACE" {
             return health(DEGRADED, Run::SourceFull, "etcd raised the NOSPACE alarm and rejects writes");
         }
 
@@ -292,7 +293,7 @@ fn next_command(condition: &Condition, reply: &StatusReply) -> &'static str {
         "e2d recover  # dry run; first try to restart the unreachable nodes"
     } else if core(&[Core::DataCorrupt, Core::DiskMoved, Core::DiskRolledBack]) && reply.recovery.is_some() {
         "e2d recover  # dry run"
-    } else if reply.down && reply.is_agent() {
+    } else if reply.down && reply.daemon().is_agent() {
         "systemctl status e2d-agent  # or check its Pod"
     } else {
         listed_next(&condition.reason).unwrap_or(if reply.down { "systemctl status e2d" } else { WHY })

@@ -5,6 +5,7 @@
 
 pub(crate) mod peer_moves;
 
+use crate::proto::conventions::DaemonStatus as _;
 use crate::status::health::MAX_AGE;
 use crate::status::metrics::{self, PublishedState};
 use bytes::Bytes;
@@ -188,7 +189,7 @@ fn respond(
     const NOT_READY: &str = "EtcdNotServing: etcd is closed to clients or fails linearizable reads; see `e2d status`";
     const NO_BACKUP: &str = "BackupPending: etcd or the store fails, or the epoch has no snapshot; see `e2d status`";
 
-    let is_agent = published.status.is_agent();
+    let is_agent = published.status.daemon().is_agent();
     let is_fresh = published.at.elapsed() <= MAX_AGE;
     let probe = |passes: bool, why: &str| {
         if passes {

@@ -1,6 +1,7 @@
 //! The state of each member as seen from one node, and the tables of members and peers.
 
 use super::text::{WIDTH, elide, width};
+use crate::proto::conventions::DaemonStatus as _;
 use crate::proto::{Member, Peer, StatusReply};
 use e2d_core::base::id::NodeId;
 use e2d_terminal::output::Table;
@@ -30,7 +31,7 @@ impl State {
             return Self::NotStarted;
         }
         // The entry comes from the member list saved on disk, which may be outdated. An agent watches no members.
-        if member.remembered || reply.is_agent() {
+        if member.remembered || reply.daemon().is_agent() {
             return Self::Unknown;
         }
         // Its keyspace hash differs from that of the majority.

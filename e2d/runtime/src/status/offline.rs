@@ -10,7 +10,8 @@ use crate::config::SiteConfig;
 use crate::config::store::Location;
 use crate::node::disk::files::{self, StateFiles};
 use crate::node::disk::{inspect, mount};
-use crate::proto::{AGENT_PHASE, StatusReply, Store};
+use crate::proto::conventions::{AgentRole, DaemonStatus as _};
+use crate::proto::{StatusReply, Store};
 use crate::store::{classify_error, snapshots};
 use camino::Utf8Path;
 use e2d_backup::{catalogue, lineage};
@@ -51,7 +52,7 @@ pub async fn collect(site: &SiteConfig, is_store_known: bool, cause: Code) -> Op
 
     let stored_lineage = stored_lineage.flatten();
     if crate::store::agent_store::is_data_dir(&site.data_dir) {
-        AGENT_PHASE.clone_into(&mut reply.phase);
+        reply.mark_as_agent(AgentRole::Stopped);
         "unknown".clone_into(&mut reply.etcd);
         reply.lineage = stored_lineage.as_ref().map(convert::lineage);
     }
@@ -63,7 +64,9 @@ pub async fn collect(site: &SiteConfig, is_store_known: bool, cause: Code) -> Op
             let message = format!("the data disk is not mounted: {missing}; e2d waits for it before starting etcd");
             condition(Run::DataDiskMissing, message)
         }
-        (None, Code::DaemonDown) if reply.is_agent() => condition(cause, "`e2d agent` is not running on this node"),
+        (None, Code::DaemonDown) if reply.daemon().is_agent() => {
+            condition(cause, "`e2d agent` is not running on this node")
+        }
         (None, Code::DaemonDown) => condition(cause, "e2d is not running; this node does no backups or repairs"),
         (None, Code::SocketAccessDenied) => condition(cause, "permission denied on the daemon's socket"),
         (None, _) => condition(cause, "the daemon accepts connections but does not respond"),

@@ -4,6 +4,7 @@ use super::code::Code;
 use super::proof::Proof;
 use super::text::{self, duration};
 use super::{certificates, health, members};
+use crate::proto::conventions::DaemonStatus as _;
 use crate::proto::{Condition, Database, Drill, Health, Lineage, Replica, StatusReply, Store};
 use indicatif::BinaryBytes;
 use jiff::Timestamp;
@@ -51,7 +52,7 @@ pub fn status(reply: &StatusReply, proof: Option<Proof>, source: &str, now: Time
     lines.plan(reply, &commands);
 
     let mut sections = vec![headline + "\n", lines.0];
-    if !reply.members.is_empty() && !reply.is_agent() {
+    if !reply.members.is_empty() && !reply.daemon().is_agent() {
         sections.push(member_list(reply, source));
     }
     if !reply.peers.is_empty() {
@@ -162,7 +163,7 @@ impl Lines {
     /// instead.
     fn node(&mut self, reply: &StatusReply) {
         let StatusReply { node, name, phase, etcd_version, role, term, index, revision, .. } = reply;
-        if reply.down && reply.is_agent() {
+        if reply.down && reply.daemon().is_agent() {
             self.daemon(reply);
             return self.add("agent", "down; other agents may still write backups");
         }
@@ -174,7 +175,7 @@ impl Lines {
             return;
         }
 
-        if reply.is_agent() {
+        if reply.daemon().is_agent() {
             return self.agent(reply);
         }
 
@@ -226,7 +227,7 @@ impl Lines {
             self.add("lineage", "unknown");
         }
         if let Some(store) = &reply.store {
-            self.store(store, if reply.is_agent() { "the writer" } else { "the leader's node" });
+            self.store(store, if reply.daemon().is_agent() { "the writer" } else { "the leader's node" });
         }
     }
 

@@ -2,7 +2,8 @@
 
 use super::Driver;
 use crate::agent::session::Session;
-use crate::proto::{AGENT_PHASE, AGENT_WRITER, Condition, StatusReply};
+use crate::proto::conventions::{AgentRole, DaemonStatus as _};
+use crate::proto::{Condition, StatusReply};
 use crate::status::metrics::{DeltaCoverage, PublishedState};
 use crate::status::proof::Proof;
 use crate::status::{health, live};
@@ -64,13 +65,13 @@ impl Driver {
         };
         let mut status = StatusReply {
             name: self.context.name.clone(),
-            phase: AGENT_PHASE.to_owned(),
-            role: if agent.election().term().is_some() { AGENT_WRITER } else { "standby" }.to_owned(),
             leader: agent.other_writer().map(|writer| writer.name.to_owned()).unwrap_or_default(),
             members_wanted: 0,
             advice: self.advice(),
             ..live::collect(daemon, &agent.world, agent.backup_plan(), &self.numbers)
         };
+        let is_writer = agent.election().term().is_some();
+        status.mark_as_agent(if is_writer { AgentRole::Writer } else { AgentRole::Standby });
 
         // The first wait is reported as the cause of an outage.
         if !status.serves {

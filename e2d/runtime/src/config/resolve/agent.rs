@@ -16,8 +16,10 @@ use std::net::{Ipv4Addr, SocketAddr};
 
 /// Parses and validates the agent's settings. With `--kubeadm`, it reads kubeadm's manifests.
 pub fn parse_agent(raw: &RawConfig) -> Result<(AgentConfig, Vec<Warning>), InvalidConfigError> {
-    let unused = raw.check_unused(keys::all().filter(|key| own::shared(key).is_none()), "e2d run")?;
-    let warnings = [unused, raw.unknown_variables(), raw.ignored_etcdctl_variables(), raw.suspicious_values()].concat();
+    let unused = crate::config::check_unused(raw, keys::all().filter(|key| own::shared(key).is_none()), "e2d run")?;
+    let warnings =
+        [unused, raw.unknown_variables(), raw.ignored_etcdctl_variables(), crate::config::suspicious_values(raw)]
+            .concat();
 
     let mut reader = Reader::new(raw)?;
     let config = reader.agent();
@@ -229,7 +231,7 @@ mod tests {
         let given = raw(&[], &variables);
         assert_eq!(parse_agent(&given).unwrap().1.len(), 2);
         assert!(crate::config::parse_site(&given).is_ok(), "client commands read the agent's file");
-        assert!(given.check_unused(own::own(), "e2d agent").is_err());
+        assert!(crate::config::check_unused(&given, own::own(), "e2d agent").is_err());
 
         let given = given.with_file(ConfigFile::new("e2d.toml", "snapshot-url = 'file:///store/'\nhost = '::1'"));
         assert!(matches!(parse_agent(&given).unwrap_err().problems[..], [ConfigError::UnknownKey { .. }]));

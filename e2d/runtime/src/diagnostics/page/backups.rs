@@ -3,6 +3,7 @@
 use super::chart::Chart;
 use super::observe::Observed;
 use crate::code::Code;
+use crate::proto::conventions::DaemonStatus as _;
 use crate::proto::{Drill, StatusReply, Store};
 use crate::status::text::duration;
 use jiff::Timestamp;
@@ -78,7 +79,7 @@ fn replica(status: &StatusReply) -> Option<Figure> {
 }
 
 fn unreported(status: &StatusReply) -> String {
-    if status.is_agent() { "only the writer reports it" } else { "not reported by a leader" }.into()
+    if status.daemon().is_agent() { "only the writer reports it" } else { "not reported by a leader" }.into()
 }
 
 fn lag(status: &StatusReply) -> Figure {

@@ -6,7 +6,9 @@ use crate::code::Code;
 use crate::diagnostics::timeline::{self, Node, Summary};
 use crate::node::journal::Journal;
 use crate::proto::admin_client::AdminClient;
-use crate::proto::{DecisionsRequest, StatusReply, StatusRequest};
+use crate::proto::conventions::DaemonStatus as _;
+use crate::proto::conventions::DecisionsQuery;
+use crate::proto::{StatusReply, StatusRequest};
 use crate::status::disk;
 use camino::Utf8Path;
 use jiff::Timestamp;
@@ -44,18 +46,18 @@ pub async fn observe(
     let daemon = if status.down { None } else { admin::connect(socket).await.ok() };
     let nodes = timeline::nodes(&status, disk::recall(data_dir).unwrap_or_default().last_members());
 
-    let request = timeline::with_context(&DecisionsRequest { containing: None, last });
+    let query = timeline::with_context(DecisionsQuery::new(None, last));
     let journal = Journal::new(&e2d_etcd::datadir::state_dir(data_dir));
-    let on_disk = journal.read(request.containing.as_deref(), request.last as usize);
+    let on_disk = journal.read(&query);
     let on_disk = on_disk.map_err(|error| format!("{}: {error}", Code::StateFileUnreadable));
 
-    let timeline = Box::pin(timeline::summarize(daemon.clone(), &status, &nodes, &request, on_disk));
+    let timeline = Box::pin(timeline::summarize(daemon.clone(), &status, &nodes, &query, on_disk));
     let (leader, timeline) = tokio::join!(leader(daemon, &status), timeline);
     Observed { at, status, leader, nodes, timeline, last: last as usize, changes, flags }
 }
 
 async fn leader(daemon: Option<AdminClient<Channel>>, status: &StatusReply) -> Option<StatusReply> {
-    if status.role == "leader" || status.leader.is_empty() || status.is_agent() {
+    if status.role == "leader" || status.leader.is_empty() || status.daemon().is_agent() {
         return None;
     }
 

@@ -4,7 +4,8 @@ use super::backups::{self, Backups, Figure};
 use super::observe::Observed;
 use crate::diagnostics::timeline::{DisplayNames, Gap, Node, Row};
 use crate::node::journal::Entry;
-use crate::proto::{AGENT_WRITER, Database, Health, Member, StatusReply};
+use crate::proto::conventions::DaemonStatus as _;
+use crate::proto::{Database, Health, Member, StatusReply};
 use crate::status::members::State;
 use crate::status::{health, render};
 use e2d_core::base::quorum;
@@ -75,7 +76,7 @@ pub(super) fn of(observed: &Observed) -> View<'_> {
         health,
         problems,
         waits,
-        voters: if status.is_agent() { agent(status) } else { voters(status) },
+        voters: if status.daemon().is_agent() { agent(status) } else { voters(status) },
         database: database(status),
         members: members(status, nodes, names),
         backups: backups::summarize(observed),
@@ -106,7 +107,7 @@ fn problems(observed: &Observed) -> Vec<Health> {
 
 /// Replaces the count of voters, which an agent does not watch.
 fn agent(status: &StatusReply) -> Figure {
-    let writer = if status.role == AGENT_WRITER { &status.name } else { &status.leader };
+    let writer = if status.daemon().is_writer() { &status.name } else { &status.leader };
     let value = if writer.is_empty() { "Unknown".into() } else { writer.clone() };
     Figure { label: "Backup writer", value, detail: format!("this agent: {}", status.role), warns: false }
 }
@@ -134,7 +135,7 @@ fn database(status: &StatusReply) -> Figure {
         return Figure { label, value: "Unknown".into(), detail: "not reported by etcd".into(), warns: false };
     };
     let percent = bytes.saturating_mul(100).checked_div(quota_bytes);
-    let without_quota = if status.is_agent() { "on the connected member" } else { "no quota" };
+    let without_quota = if status.daemon().is_agent() { "on the connected member" } else { "no quota" };
     let detail =
         percent.map_or(without_quota.into(), |used| format!("{used}% of the {} quota", BinaryBytes(quota_bytes)));
     Figure { label, value: BinaryBytes(bytes).to_string(), detail, warns: percent >= Some(90) }
@@ -166,7 +167,7 @@ fn member_row<'a>(
     names: &'a DisplayNames,
 ) -> MemberRow<'a> {
     let state = match (State::of(member, status), node) {
-        (State::Unknown, _) if status.is_agent() => "not monitored",
+        (State::Unknown, _) if status.daemon().is_agent() => "not monitored",
         // Without etcd's member list, gossip still knows which nodes are reachable.
         (State::Unknown, Some(node)) if !status.down && !node.id.is_empty() => {
             let is_reachable = node.is_local || node.peer.as_ref().is_some_and(|peer| peer.alive);

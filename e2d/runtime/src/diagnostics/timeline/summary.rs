@@ -4,9 +4,10 @@ use super::names::is_separator;
 use super::rows::{self, Row, State};
 use super::{DisplayNames, Gap, Node, Timeline, collect, routine};
 use crate::admin::Target;
-use crate::node::journal::{Entry, WITH_NOTES};
+use crate::node::journal::Entry;
 use crate::proto::admin_client::AdminClient;
-use crate::proto::{DecisionsRequest, StatusReply, StatusRequest};
+use crate::proto::conventions::DecisionsQuery;
+use crate::proto::{StatusReply, StatusRequest};
 use jiff::Timestamp;
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -30,10 +31,9 @@ pub struct Summary {
     pub(crate) names: DisplayNames,
 }
 
-/// Widens a request to the notes and older entries that [`summarize`] needs.
-pub fn with_context(request: &DecisionsRequest) -> DecisionsRequest {
-    let containing = format!("{WITH_NOTES}{}", request.containing());
-    DecisionsRequest { containing: Some(containing), last: request.last.max(MIN_ENTRIES) }
+/// Widens a query to the notes and older entries that [`summarize`] needs.
+pub fn with_context(query: DecisionsQuery) -> DecisionsQuery {
+    DecisionsQuery { last: query.last.max(MIN_ENTRIES), with_notes: true, ..query }
 }
 
 /// Fetches and summarizes the logs of `nodes`. The arguments are those of [`collect`], and the local status.
@@ -41,14 +41,14 @@ pub async fn summarize(
     daemon: Option<AdminClient<Channel>>,
     status: &StatusReply,
     nodes: &[Node],
-    request: &DecisionsRequest,
+    query: &DecisionsQuery,
     on_disk: Result<Vec<Entry>, String>,
 ) -> Summary {
     let (departed, nodes): (Vec<Node>, Vec<Node>) = nodes.iter().cloned().partition(|node| node.has_departed(status));
     let (timeline, waits) =
-        tokio::join!(collect(daemon.clone(), &nodes, request, on_disk), current_waits(daemon, &nodes));
+        tokio::join!(collect(daemon.clone(), &nodes, query, on_disk), current_waits(daemon, &nodes));
 
-    let mut summary = Summary::of(timeline, status, waits, request.last as usize, Timestamp::now());
+    let mut summary = Summary::of(timeline, status, waits, query.last as usize, Timestamp::now());
     summary.departed = departed.iter().map(|node| summary.names.apply(&node.name)).collect();
     summary
 }

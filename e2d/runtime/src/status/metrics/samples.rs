@@ -2,7 +2,7 @@
 
 use super::{MAX_AGE, PublishedState};
 use crate::code::Code;
-use crate::proto::AGENT_WRITER;
+use crate::proto::conventions::DaemonStatus as _;
 use crate::status::degraded;
 use e2d_gossip::{Counters, Rejection};
 use jiff::Timestamp;
@@ -76,7 +76,7 @@ impl Number for f64 {
 pub(super) fn collect(published: &PublishedState, now: Timestamp) -> Vec<Sample> {
     let mut samples = Samples::default();
     identity(&mut samples, published);
-    if published.status.is_agent() {
+    if published.status.daemon().is_agent() {
         agent(&mut samples, published);
     } else {
         node(&mut samples, published);
@@ -106,7 +106,7 @@ pub(crate) fn is_ready(published: &PublishedState) -> bool {
     let has_backup =
         status.store.as_ref().is_some_and(|store| store.trouble.is_empty() && Some(store.newest_epoch) == epoch);
 
-    status.serves && status.etcd == "open" && (has_backup || !status.is_agent())
+    status.serves && status.etcd == "open" && (has_backup || !status.daemon().is_agent())
 }
 
 fn identity(samples: &mut Samples, published: &PublishedState) {
@@ -124,7 +124,7 @@ fn identity(samples: &mut Samples, published: &PublishedState) {
 /// Adds an agent's metrics. It has none about members or quorum, so those alerts ignore it.
 fn agent(samples: &mut Samples, published: &PublishedState) {
     let status = &published.status;
-    samples.put("e2d_agent_writer", u64::from(status.role == AGENT_WRITER));
+    samples.put("e2d_agent_writer", u64::from(status.daemon().is_writer()));
 
     let has_no_problem = status.health.as_ref().is_some_and(|health| health.reason.is_empty());
     let is_fresh = published.at.elapsed() <= MAX_AGE;
@@ -267,7 +267,7 @@ pub(crate) fn lag(published: &PublishedState, now: Timestamp) -> Option<Lag> {
     let (status, numbers) = (&published.status, &published.numbers);
     let store = status.store.as_ref().filter(|store| store.verified > 0)?;
     let epoch = status.lineage.as_ref().map(|lineage| lineage.epoch);
-    let has_revision = if status.is_agent() { status.serves } else { status.role != "none" };
+    let has_revision = if status.daemon().is_agent() { status.serves } else { status.role != "none" };
     if !has_revision || epoch != Some(store.newest_epoch) {
         return None;
     }
