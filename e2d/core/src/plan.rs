@@ -4,7 +4,8 @@
 //! an ordered list of decisions, and the first that is not idle wins. A decision is one file with `consider(&World) ->
 //! Verdict`. Decisions never call each other; shared code is in the `query` and `step` modules.
 //!
-//! [`schedule`] adds the decisions whose steps and waits the released types cannot express.
+//! [`schedule`] is what the daemon calls. It adds the steps and waits that the released types cannot express. A decision
+//! with such a wait also has `decide(&World) -> Outcome`.
 //!
 //! Planning is stateless: the same world always gives the same plan.
 
@@ -12,6 +13,7 @@ pub mod adopt;
 pub mod bootstrap;
 pub mod bootstrap_vote;
 mod branch;
+mod causes;
 pub mod claim;
 pub mod clone;
 pub mod defrag;
@@ -47,71 +49,87 @@ pub use crate::protocol::step::{republish, resync};
 use crate::decision::action::{Action, Kind};
 use crate::decision::reason::Reason;
 use crate::decision::report::{Line, Report};
-use crate::decision::step::{Step, Wait};
+use crate::decision::step::Step;
+use crate::decision::verdict::Outcome;
+use crate::decision::wait::{Blocked, Wait};
 use crate::observe::{Gate, World};
 use crate::protocol::copies;
 use crate::protocol::query::deltas::DeltaStream;
 use crate::state::local_state::Phase;
 use crate::state::node_state::NodeState;
+use Consider::{Current, Released};
 use std::time::Duration;
 
 #[doc(hidden)]
 pub use crate::compat::plan::*;
 
 /// A decision's name in reports, and its function.
-type Decision = (&'static str, fn(&World) -> Verdict);
+type Decision = (&'static str, Consider);
+
+enum Consider {
+    /// The released types express all its results.
+    Released(fn(&World) -> Verdict),
+    Current(fn(&World) -> Outcome),
+}
+
+/// What the decisions of one planning pass returned.
+#[derive(Default)]
+struct Pass {
+    lines: Vec<Line>,
+    blocked: Vec<Blocked>,
+}
 
 /// Decisions about the local disk and etcd, by priority.
 const NODE: &[Decision] = &[
     // First, so that a full disk cannot prevent a graceful stop.
-    ("stop", stop::consider),
-    ("disk", disk::consider),
-    ("learn", save_lineage::consider),
-    ("clone", clone::consider),
-    ("fence", fence::consider),
-    ("isolation", isolation::consider),
-    ("ending", pause::consider),
-    ("recover", recover::consider),
-    ("differ", divergence::stop_diverged_leader),
-    ("adopt", adopt::consider),
-    ("shared", shared_store::consider),
-    ("drain", resize::stay_drained),
-    ("follow", lost_lineage::consider),
-    ("upgrade", upgrade::consider_local),
-    ("claim", claim::consider),
-    ("found", start_epoch::consider),
-    ("restart", restart::consider),
-    ("join", join::consider),
-    ("vows", bootstrap_vote::consider),
-    ("restore", restore::consider),
-    ("birth", bootstrap::consider),
+    ("stop", Released(stop::consider)),
+    ("disk", Released(disk::consider)),
+    ("learn", Released(save_lineage::consider)),
+    ("clone", Current(clone::decide)),
+    ("fence", Released(fence::consider)),
+    ("isolation", Released(isolation::consider)),
+    ("ending", Released(pause::consider)),
+    ("recover", Released(recover::consider)),
+    ("differ", Released(divergence::stop_diverged_leader)),
+    ("adopt", Released(adopt::consider)),
+    ("shared", Released(shared_store::consider)),
+    ("drain", Released(resize::stay_drained)),
+    ("follow", Released(lost_lineage::consider)),
+    ("upgrade", Released(upgrade::consider_local)),
+    ("claim", Released(claim::consider)),
+    ("found", Released(start_epoch::consider)),
+    ("restart", Released(restart::consider)),
+    ("join", Current(join::decide)),
+    ("vows", Released(bootstrap_vote::consider)),
+    ("restore", Released(restore::consider)),
+    ("birth", Current(bootstrap::decide)),
 ];
 
 /// The leader's decisions about membership, by priority.
 const MEMBERS: &[Decision] = &[
-    ("record", stored_members::consider),
-    ("upgrade", upgrade::halt),
-    ("differ", divergence::consider),
-    ("take-over", take_over::consider),
-    ("evict", evict::consider),
-    ("upgrade", upgrade::prepare_join),
-    ("resize", resize::cancel_join),
-    ("learner", learner::consider),
-    ("space", nospace::consider),
-    ("upgrade", upgrade::consider),
-    ("resize", resize::consider),
-    ("defrag", defrag::consider),
+    ("record", Released(stored_members::consider)),
+    ("upgrade", Released(upgrade::halt)),
+    ("differ", Released(divergence::consider)),
+    ("take-over", Released(take_over::consider)),
+    ("evict", Released(evict::consider)),
+    ("upgrade", Released(upgrade::prepare_join)),
+    ("resize", Released(resize::cancel_join)),
+    ("learner", Released(learner::consider)),
+    ("space", Released(nospace::consider)),
+    ("upgrade", Released(upgrade::consider)),
+    ("resize", Released(resize::consider)),
+    ("defrag", Released(defrag::consider)),
 ];
 
 /// The backup decisions. They have their own track, so they neither wait for membership changes nor delay them.
-const BACKUP: &[Decision] = &[("archive", snapshot::consider), ("upgrade", upgrade::snapshot)];
+const BACKUP: &[Decision] = &[("archive", Released(snapshot::consider)), ("upgrade", Released(upgrade::snapshot))];
 
 /// The pruning decision, which runs whenever no snapshot is being taken. Pruning may free the space that a failing
 /// snapshot needs.
-const PRUNE: &[Decision] = &[("prune", prune::consider)];
+const PRUNE: &[Decision] = &[("prune", Released(prune::consider))];
 
 /// A drill takes as long as a restore, so it has its own track.
-const DRILL: &[Decision] = &[("drill", drill::consider)];
+const DRILL: &[Decision] = &[("drill", Released(drill::consider))];
 
 /// An independent sequence of actions. At most one action per track runs at a time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -159,7 +177,10 @@ pub struct Schedule {
     pub plan: Plan,
     /// The next step. Steps run one at a time, beside the plan's actions, and also while e2d is shutting down.
     pub step: Option<Step>,
+    /// What the next step waits for.
     pub waits: Vec<Wait>,
+    /// The true cause of each wait in the plan's report, in the same order.
+    pub blocked: Vec<Blocked>,
 }
 
 /// Plans everything, for a driver that has called [`World::enable_branches`].
@@ -174,7 +195,10 @@ pub fn schedule(world: &World) -> Schedule {
     if waits.is_empty() && copies::may_be_fenced(world) {
         waits.push(Wait::MayBeCopy);
     }
-    Schedule { plan: plan(world), step, waits }
+
+    let (plan, blocked) = run_tracks(world);
+    let explain = |Blocked { decision, wait }| Blocked { decision, wait: causes::add_cause(world, wait) };
+    Schedule { plan, step, waits, blocked: blocked.into_iter().map(explain).collect() }
 }
 
 /// Plans the next action of each track, and the node state to gossip.
@@ -183,24 +207,29 @@ pub fn schedule(world: &World) -> Schedule {
 /// The local node's track always runs. The membership, backup and drill tracks run only if it was idle.
 #[must_use]
 pub fn plan(world: &World) -> Plan {
-    let mut lines = Vec::new();
-    let node = run_track(world, NODE, &mut lines);
+    run_tracks(world).0
+}
+
+fn run_tracks(world: &World) -> (Plan, Vec<Blocked>) {
+    let mut pass = Pass::default();
+    let node = run_track(world, NODE, &mut pass);
 
     // Only a member with no local work pending acts on the cluster.
     let is_open_member = world.state.phase == Phase::Member && world.runs() == Some(Gate::Open);
-    let acts_on_cluster = is_open_member && lines.is_empty();
+    let acts_on_cluster = is_open_member && pass.lines.is_empty();
 
     // Deltas continue if the only local work is saving the cluster state to disk, which a busy node does every few
     // seconds. Restarting the delta writer each time would cost a LIST request and a new data key.
-    let saves_progress = matches!(lines[..], [Line { decision: "restart", verdict: Verdict::Act(Action::Recall(_)) }]);
+    let saves_progress =
+        matches!(pass.lines[..], [Line { decision: "restart", verdict: Verdict::Act(Action::Recall(_)) }]);
     let may_write_deltas = acts_on_cluster || (is_open_member && saves_progress);
 
-    let mut cluster_track = |decisions| if acts_on_cluster { run_track(world, decisions, &mut lines) } else { None };
+    let mut cluster_track = |decisions| if acts_on_cluster { run_track(world, decisions, &mut pass) } else { None };
     let members = cluster_track(MEMBERS);
     let backup = cluster_track(BACKUP).or_else(|| cluster_track(PRUNE));
     let drill = cluster_track(DRILL);
 
-    Plan {
+    let plan = Plan {
         node,
         members,
         backup,
@@ -208,35 +237,42 @@ pub fn plan(world: &World) -> Plan {
         recording: if may_write_deltas { deltas::stream_to_write(world) } else { None },
         word: node_state::own_state(world),
         look_every: node_state::store_poll_interval(world),
-        report: Report { lines },
-    }
+        report: Report { lines: pass.lines },
+    };
+    (plan, pass.blocked)
 }
 
 /// Plans only snapshots, pruning and drills, for an agent. None of those actions changes etcd.
 #[must_use]
 pub fn plan_backups(world: &World) -> Report {
-    let mut lines = Vec::new();
-    if run_track(world, BACKUP, &mut lines).is_none() {
-        run_track(world, PRUNE, &mut lines);
+    let mut pass = Pass::default();
+    if run_track(world, BACKUP, &mut pass).is_none() {
+        run_track(world, PRUNE, &mut pass);
     }
-    run_track(world, DRILL, &mut lines);
-    Report { lines }
+    run_track(world, DRILL, &mut pass);
+    Report { lines: pass.lines }
 }
 
-fn run_track(world: &World, decisions: &[Decision], lines: &mut Vec<Line>) -> Option<Action> {
-    for (name, consider) in decisions {
-        let verdict = match consider(world) {
-            Verdict::Act(action) => apply_hold_and_backoff(world, action),
+fn run_track(world: &World, decisions: &[Decision], pass: &mut Pass) -> Option<Action> {
+    for (decision, consider) in decisions {
+        let outcome = match consider {
+            Released(consider) => Outcome::of(consider(world)),
+            Current(decide) => decide(world),
+        };
+        let outcome = match outcome {
+            Outcome::Act(action) => Outcome::of(apply_hold_and_backoff(world, action)),
             other => other,
         };
-        match verdict {
-            Verdict::Idle => {}
-            Verdict::Wait(reason) => {
-                lines.push(Line { decision: name, verdict: Verdict::Wait(reason) });
+
+        match outcome {
+            Outcome::Idle => {}
+            Outcome::Wait(wait) => {
+                pass.lines.push(Line { decision, verdict: Verdict::Wait(wait.released()) });
+                pass.blocked.push(Blocked { decision, wait });
                 return None;
             }
-            Verdict::Act(action) => {
-                lines.push(Line { decision: name, verdict: Verdict::Act(action.clone()) });
+            Outcome::Act(action) => {
+                pass.lines.push(Line { decision, verdict: Verdict::Act(action.clone()) });
                 return Some(action);
             }
         }

@@ -81,7 +81,6 @@ pub enum Code {
     ContinuityLost,
     NotBackupWriter,
     BackupSettingsDiffer,
-    BootstrapBlocked,
     RestoreFromIgnored,
     WritesNotBackedUp,
     ConfigInvalid,

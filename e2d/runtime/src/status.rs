@@ -26,5 +26,5 @@ pub(crate) mod redact;
 pub mod render;
 pub(crate) mod stall;
 pub mod text;
-pub mod waits;
+mod waits;
 pub mod watch;

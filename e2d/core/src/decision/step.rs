@@ -1,9 +1,8 @@
-//! The steps and waits that can grow, unlike the released [`Action`] and [`Reason`](super::reason::Reason).
+//! The steps that can grow, unlike the released [`Action`].
 
-use crate::base::id::Revision;
 use crate::decision::action::Action;
 use crate::observe::Version;
-use crate::state::branches::{Branch, BranchId, Branches, Origin};
+use crate::state::branches::{Branch, Branches, Origin};
 use std::fmt;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -53,49 +52,6 @@ impl fmt::Display for Step {
                     Origin::Reclaimed => write!(f, "take the backups back from a copy of this cluster, as branch {id}"),
                 }
             }
-        }
-    }
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum Wait {
-    /// The cluster may be a copy of one that still runs, so it must not replace the live history yet.
-    CopyCheck,
-    /// The members have names, so they stop etcd if they turn out to be copies. That does not delay the backups.
-    MayBeCopy,
-    /// The copy check has decided for another cluster, whose branch is live.
-    OtherHistoryLive { live: Option<BranchId> },
-    /// This node stands in for a leader that gossip cannot reach, but does not know the live branch to be its cluster's.
-    LeadersBranch,
-    /// The local member may be corrupt, so the other members have to confirm its data at this revision.
-    QuorumHash { revision: Revision },
-    /// The step has failed with this error, and is retried.
-    Backoff { message: String },
-}
-
-impl fmt::Display for Wait {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::CopyCheck => f.write_str(
-                "the live backups are not this cluster's; it waits about 20 s before it replaces them, in case it is \
-                 a copy of a cluster that still runs",
-            ),
-            Self::MayBeCopy => f.write_str(
-                "these members did not stop gracefully, or are copies; for about 20 s, a cluster that still runs on \
-                 the same disks can stop them",
-            ),
-            Self::OtherHistoryLive { live } => {
-                let branch = live.map(|live| format!(" (branch {live})")).unwrap_or_default();
-                write!(f, "another cluster with copies of these disks writes the backups{branch}; this one has none")
-            }
-            Self::LeadersBranch => {
-                f.write_str("only the leader's e2d can continue the backups, and gossip cannot reach it")
-            }
-            Self::QuorumHash { revision } => {
-                write!(f, "waiting for the other members to confirm this member's data at revision {revision}")
-            }
-            Self::Backoff { message } => write!(f, "cannot start the backups; retrying: {message}"),
         }
     }
 }

@@ -7,7 +7,8 @@
 use crate::base::id::{Epoch, LineageId, NodeId, Nonce};
 use crate::decision::action::Action;
 use crate::decision::reason::Reason;
-use crate::decision::verdict::Verdict;
+use crate::decision::verdict::{Outcome, Verdict};
+use crate::decision::wait::Wait;
 use crate::observe::{DataDir, SnapshotInfo, World};
 use crate::protocol::query::candidates::Candidates;
 use crate::protocol::query::import::Origin;
@@ -22,23 +23,27 @@ use crate::state::node_state::StoreState;
 /// configured.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
+    decide(world).released()
+}
+
+pub(super) fn decide(world: &World) -> Outcome {
     let is_empty = world.state.phase == Phase::Empty && world.data == Some(DataDir::Empty) && world.runs().is_none();
     if !world.policy.has_store || !is_empty {
-        return Verdict::Idle;
+        return Outcome::Idle;
     }
 
     match claim_first_epoch(world) {
-        Ok(action) => Verdict::Act(action),
-        Err(reason) => Verdict::Wait(reason),
+        Ok(action) => Outcome::Act(action),
+        Err(wait) => Outcome::Wait(wait),
     }
 }
 
 /// Plans the claim of epoch 1, or the import that must precede it. The error is the reason to wait.
-fn claim_first_epoch(world: &World) -> Result<Action, Reason> {
+fn claim_first_epoch(world: &World) -> Result<Action, Wait> {
     let origin = check_no_cluster_exists(world)?;
     let initial_members = match candidates::for_bootstrap(world) {
         Candidates::Complete(initial_members) => initial_members,
-        Candidates::Wait(reason) => return Err(reason),
+        Candidates::Wait(reason) => return Err(reason.into()),
     };
     let me = check_turn(world, origin, &initial_members)?;
 
@@ -47,33 +52,34 @@ fn claim_first_epoch(world: &World) -> Result<Action, Reason> {
         Origin::Imported(snapshot) => Some(snapshot),
         // An import in progress is invisible to peers, so only the first node imports.
         Origin::Old if initial_members[0].node == me => return Ok(Action::Import),
-        Origin::Old => return Err(Reason::AnothersTurn(initial_members[0].node)),
+        Origin::Old => return Err(Reason::AnothersTurn(initial_members[0].node).into()),
     };
 
     let lineage = first_lineage(world, me, initial_members, imported);
     if let Some(source) = lineage.claim.source
         && let Some(veto) = restore_point::auth_veto(world, source)
     {
-        return Err(veto);
+        return Err(veto.into());
     }
 
     Ok(Action::WriteLineage { replaces: None, lineage: Box::new(lineage) })
 }
 
 /// Checks that no lineage is known and that no backups forbid a bootstrap. Returns what the cluster starts from.
-fn check_no_cluster_exists(world: &World) -> Result<Origin<'_>, Reason> {
+fn check_no_cluster_exists(world: &World) -> Result<Origin<'_>, Wait> {
     if let Some(lineage) = world.lineage() {
         let is_missing_from_store = world.store_view().is_some_and(|view| view.lineage.is_none());
         if is_missing_from_store {
-            return Err(Reason::LineageVanished);
+            return Err(Reason::LineageVanished.into());
         }
-        return Err(Reason::LineageStands { epoch: lineage.epoch, state: lineage.state });
+        return Err(Reason::LineageStands { epoch: lineage.epoch, state: lineage.state }.into());
     }
 
-    let Some(view) = world.store_view() else { return Err(store::wait_reason(world)) };
+    let Some(view) = world.store_view() else { return Err(store::wait_reason(world).into()) };
     let origin = import::origin(world, view)?;
-    if import::bootstrap_veto(world).is_some() {
-        return Err(Reason::OldBackups);
+    if let Some((node, veto)) = import::bootstrap_veto(world) {
+        let peer = (Some(node) != world.node()).then_some(node);
+        return Err(Wait::BootstrapVetoed { peer, veto });
     }
     Ok(origin)
 }

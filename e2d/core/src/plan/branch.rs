@@ -6,7 +6,8 @@
 
 use crate::base::id::Nonce;
 use crate::decision::action::Action;
-use crate::decision::step::{Step, Wait};
+use crate::decision::step::Step;
+use crate::decision::wait::Wait;
 use crate::observe::{BackupComparison, Failure, Finding, Seen, World};
 use crate::protocol::query::nonces;
 use crate::protocol::{branches, copies};

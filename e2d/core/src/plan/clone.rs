@@ -13,7 +13,8 @@
 use crate::decision::action::{Action, StopReason};
 use crate::decision::reason::Reason;
 use crate::decision::safety;
-use crate::decision::verdict::Verdict;
+use crate::decision::verdict::{Outcome, Verdict};
+use crate::decision::wait::Wait;
 use crate::observe::{DataDir, Gate, World};
 use crate::protocol::copies;
 use crate::protocol::query::membership;
@@ -34,13 +35,19 @@ const ABSENCE_BEFORE_START: Duration = Duration::from_secs(10);
 /// decides in a later planning round whether to retire, which quarantines its data and gives it a new node ID.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
-    if let Some(other) = copies::fenced_by(world) {
-        return match world.runs() {
-            Some(_) => Verdict::Act(Action::Stop { why: StopReason::Cloned(other) }),
-            None => Verdict::Wait(Reason::Cloned(other.to_string())),
-        };
-    }
+    decide(world).released()
+}
 
+pub(super) fn decide(world: &World) -> Outcome {
+    match (copies::fenced_by(world), world.runs()) {
+        (Some(by), Some(_)) => Outcome::Act(Action::Stop { why: StopReason::Cloned(by) }),
+        (Some(by), None) => Outcome::Wait(Wait::CopyFenced { by }),
+        (None, _) => Outcome::of(check_gossip(world)),
+    }
+}
+
+/// Handles the copies that gossip shows.
+fn check_gossip(world: &World) -> Verdict {
     // `clone_at` is the address of a peer that gossips this node's ID. Without one, a peer may still share its member
     // ID.
     let Some(other) = current_clone(world) else { return check_duplicate_member(world) };

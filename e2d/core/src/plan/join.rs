@@ -5,7 +5,8 @@
 
 use crate::decision::action::{Action, Cluster, Launch};
 use crate::decision::reason::Reason;
-use crate::decision::verdict::Verdict;
+use crate::decision::verdict::{Outcome, Verdict};
+use crate::decision::wait::Wait;
 use crate::observe::{DataDir, Gate, World};
 use crate::protocol::names;
 use crate::protocol::query::{health, loss, membership};
@@ -17,20 +18,26 @@ use crate::state::node_state::Invitation;
 /// Starts etcd as a learner once the leader has invited this empty node.
 #[must_use]
 pub fn consider(world: &World) -> Verdict {
+    decide(world).released()
+}
+
+pub(super) fn decide(world: &World) -> Outcome {
     let is_joining_without_data = world.state.phase == Phase::Joining && world.data == Some(DataDir::Empty);
     if world.state.phase != Phase::Empty && !is_joining_without_data {
-        return Verdict::Idle;
+        return Outcome::Idle;
     }
     let Some(lineage) = world.lineage().filter(|lineage| lineage.state == LineageState::Live) else {
-        return Verdict::Idle;
+        return Outcome::Idle;
     };
 
-    let Some(invitation) = membership::received_invitation(world) else { return without_invitation(world, lineage) };
+    let Some(invitation) = membership::received_invitation(world) else {
+        return Outcome::of(without_invitation(world, lineage));
+    };
     let is_for_live_epoch = invitation.epoch == lineage.epoch
         && invitation.claim == lineage.claim.nonce
         && invitation.cluster == lineage.cluster_id();
     if !is_for_live_epoch {
-        return Verdict::Wait(Reason::NoInvitation);
+        return Outcome::Wait(Reason::NoInvitation.into());
     }
 
     accept_invitation(world, lineage, invitation)
@@ -61,10 +68,10 @@ fn without_invitation(world: &World, lineage: &Lineage) -> Verdict {
 
 /// Takes the next step of joining the cluster, after the leader has added this node as a learner and gossiped an
 /// `invitation`. Successive planning rounds save the membership to disk, run the startup check, and start etcd.
-fn accept_invitation(world: &World, lineage: &Lineage, invitation: &Invitation) -> Verdict {
+fn accept_invitation(world: &World, lineage: &Lineage, invitation: &Invitation) -> Outcome {
     // An earlier round has already started etcd.
     if world.runs().is_some() {
-        return Verdict::Wait(Reason::Settling);
+        return Outcome::Wait(Reason::Settling.into());
     }
 
     let membership = Membership {
@@ -87,18 +94,18 @@ fn accept_invitation(world: &World, lineage: &Lineage, invitation: &Invitation) 
         ..world.state.clone()
     };
     if world.state != joining_state {
-        return Verdict::Act(Action::Remember(Box::new(joining_state)));
+        return Outcome::Act(Action::Remember(Box::new(joining_state)));
     }
 
     // Only peers can detect a disk that was rolled back to before its first start.
     if let Err(verdict) = startup::check(world) {
-        return verdict;
+        return Outcome::of(verdict);
     }
-    if names::join_obstacle(world).is_some() {
-        return Verdict::Wait(Reason::Settling);
+    if let Some(obstacle) = names::join_obstacle(world) {
+        return Outcome::Wait(Wait::NamesAmbiguous { obstacle: obstacle.to_string() });
     }
 
-    Verdict::Act(Action::Start(Box::new(Launch {
+    Outcome::Act(Action::Start(Box::new(Launch {
         name: world.name(),
         place: membership,
         cluster: Cluster::Existing,

@@ -3,7 +3,8 @@
 use crate::worlds::{addr, leader, live_lineage, node, see_store, snapshot};
 use e2d_core::base::id::{Nonce, Revision};
 use e2d_core::decision::action::Action;
-use e2d_core::decision::step::{NewBranch, Step, Wait};
+use e2d_core::decision::step::{NewBranch, Step};
+use e2d_core::decision::wait::Wait;
 use e2d_core::observe::{BackupComparison, EpochEnd, Finding, LivenessRecord, Proof, StoredBranches, World};
 use e2d_core::plan::{deltas, schedule};
 use e2d_core::protocol::branches::FinalBranch;

@@ -1,9 +1,11 @@
 //! S31: two processes of one named member, which share nothing but the liveness record.
 
+use crate::waits::wait;
 use crate::worlds::{addr, leader, live_lineage, node, see_store, snapshot};
 use e2d_core::base::id::{BootId, Revision};
 use e2d_core::decision::action::{Action, StopReason};
-use e2d_core::observe::{EpochEnd, LivenessRecord, StorePollError, World};
+use e2d_core::decision::wait::Wait;
+use e2d_core::observe::{EpochEnd, LivenessRecord, Process, StorePollError, World};
 use e2d_core::plan::{deltas, plan};
 use e2d_core::protocol::{copies, liveness, shutdown};
 use std::time::Duration;
@@ -68,6 +70,9 @@ fn a_fenced_copy_stops_etcd_and_leaves_the_store_alone() {
     assert_eq!(shutdown::duty(&copy), None);
     assert_eq!(liveness::duty(&copy), None);
     assert_eq!(liveness::with_shutdown(&copy, Revision(80), &record), None);
+
+    copy.etcd.process = Process::default();
+    assert_eq!(wait(&copy), Wait::CopyFenced { by: addr(1) });
 }
 
 #[test]

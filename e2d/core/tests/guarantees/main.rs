@@ -47,4 +47,5 @@ mod starts;
 mod startup_check;
 mod survivors;
 mod upgrades;
+mod waits;
 mod worlds;

@@ -4,7 +4,7 @@ use crate::worlds::{NOW, add_peer, ago, empty_state, healthy_leader, lineage_sum
 use e2d_core::base::id::MemberId;
 use e2d_core::decision::action::Action;
 use e2d_core::observe::{Member, World};
-use e2d_core::plan::{Verdict, learner};
+use e2d_core::plan::{self, Verdict, learner};
 use e2d_core::protocol::peer_port;
 use e2d_core::state::node_state::NodeState;
 use std::time::Duration;
@@ -38,15 +38,21 @@ fn removal(world: &World) -> Option<MemberId> {
     }
 }
 
+fn is_reported(world: &World) -> bool {
+    plan::schedule(world).blocked.iter().any(|blocked| blocked.wait.code() == "PeerPortBlocked")
+}
+
 #[test]
 fn a_blocked_port_is_reported_until_a_connection_succeeds() {
     assert_eq!(peer_port::blocked_learner(&blocked_for(5)), None);
 
     let mut world = blocked_for(15);
     assert_eq!(peer_port::blocked_learner(&world).map(|(learner, _)| learner.id), Some(LEARNER));
+    assert!(is_reported(&world));
 
     world.observe_peer_port(url(4), Ok(()));
     assert_eq!(peer_port::blocked_learner(&world), None);
+    assert!(!is_reported(&world));
 }
 
 #[test]

@@ -2,28 +2,43 @@
 //!
 //! Only advice that depends on run-time values is here. The rest is in `codes.toml`.
 
-use super::waits::{Blocked, explain, replica_restore_flags};
 use crate::code::remedy::{self, Row};
 use e2d_core::base::id::{Epoch, LineageId, NodeId};
 use e2d_core::base::quorum;
 use e2d_core::decision::reason::Reason;
-use e2d_core::decision::report::Report;
+use e2d_core::decision::wait::{Blocked, Wait};
 use e2d_core::observe::World;
-use e2d_core::plan::Verdict;
 use e2d_core::state::lineage::StoredMember;
+use e2d_core::state::node_details::BootstrapVeto;
 use std::collections::BTreeSet;
 
 /// Lists the advice for all current waits.
-pub(super) fn advice(world: &World, report: &Report, replica_url: &str) -> Vec<String> {
-    let reasons = report.lines.iter().filter_map(|line| match &line.verdict {
-        Verdict::Wait(reason) => Some(reason),
-        _ => None,
-    });
-    let advise = |reason| match Blocked::behind(world, reason) {
-        Some(blocked) => vec![blocked.advice(replica_url)],
-        None => replica_remedy(reason, replica_url).into_iter().chain(remedies(world, reason)).collect(),
+pub(super) fn advice(world: &World, blocked: &[Blocked], replica_url: &str) -> Vec<String> {
+    let advise = |Blocked { wait, .. }: &Blocked| match *wait {
+        Wait::BootstrapVetoed { peer, veto } => vec![veto_advice(peer, veto, replica_url)],
+        _ => replica_remedy(&wait.released(), replica_url).into_iter().chain(remedies(world, wait)).collect(),
     };
-    reasons.flat_map(advise).collect()
+    blocked.iter().flat_map(advise).collect()
+}
+
+/// `replica` is the URL of the local node's replica.
+fn veto_advice(peer: Option<NodeId>, veto: BootstrapVeto, replica: &str) -> String {
+    match (veto, peer) {
+        (BootstrapVeto::RestoreFrom, _) => "start every node with the same --restore-from".to_owned(),
+        (_, Some(node)) => format!("run `e2d status` on node {node}"),
+        (BootstrapVeto::ReplicaInUse, None) => {
+            format!("to restore the replica, start every node with {}", replica_restore_flags(replica))
+        }
+        (_, None) => format!("create {replica} or give e2d access to it; the bootstrap then continues if it is empty"),
+    }
+}
+
+/// Describes the flags with which empty nodes restore their own replica.
+fn replica_restore_flags(url: &str) -> String {
+    format!(
+        "`--restore-from {url} --snapshot-replica-url none`; if it is encrypted, add its key as \
+         --restore-from-kms-key, --restore-from-key-file or --restore-from-passphrase-file"
+    )
 }
 
 /// Points to the replica before any advice that gives up writes.
@@ -38,14 +53,14 @@ fn replica_remedy(reason: &Reason, url: &str) -> Option<String> {
     })
 }
 
-/// Returns the lines of advice that `e2d status` shows while the planner waits for `reason`; empty if there is none.
+/// Returns the lines of advice that `e2d status` shows during a wait; empty if there is none.
 ///
 /// The arms cover the reasons whose advice depends on the cluster's state. The others use the fixed advice of their
 /// reason code.
-fn remedies(world: &World, reason: &Reason) -> Vec<String> {
+fn remedies(world: &World, wait: &Wait) -> Vec<String> {
     let one = |text: &str| vec![text.to_owned()];
-    match reason {
-        Reason::AnswersMissing { away, .. } if !away.is_empty() && world.local_details().advertises_name => one(
+    match &wait.released() {
+        _ if matches!(wait, Wait::NameUnconfirmed { .. }) => one(
             "check that DNS is up, and that no earlier process of this member still runs; a cached record clears by itself",
         ),
         // The nodes in `away` answered the startup check from an unexpected address.
@@ -55,7 +70,7 @@ fn remedies(world: &World, reason: &Reason) -> Vec<String> {
         Reason::NoQuorum | Reason::AnswersMissing { .. } | Reason::NotProvedGone(_) => quorum_advice(world, &[]),
 
         Reason::BackupsWithoutLineage | Reason::NothingToFollow(_) => orphaned_backups_advice(world),
-        Reason::LineageVanished if let Some((newer, own)) = world.newer_epoch_in_backups().zip(world.state.place) => {
+        _ if let (Wait::NewerEpochInBackups(newer), Some(own)) = (wait, world.state.place) => {
             vec![
                 format!("start a node that has a disk of epoch {newer}; it rewrites the lineage object"),
                 format!("if there is none, start all nodes on empty data directories with `--lineage {}`", own.lineage),
@@ -111,10 +126,7 @@ fn remedies(world: &World, reason: &Reason) -> Vec<String> {
 
         // Its message has the next step. The advice of its code, to start the other members, would not help.
         Reason::ArchiveIsAhead { .. } => Vec::new(),
-        _ => {
-            let (code, _) = explain(world, reason);
-            remedy::of(&code).filter(|row| row.advice).map(Row::step).into_iter().collect()
-        }
+        _ => remedy::of(&wait.code()).filter(|row| row.advice).map(Row::step).into_iter().collect(),
     }
 }
 

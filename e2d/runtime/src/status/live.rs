@@ -3,7 +3,7 @@
 use super::advice::advice;
 use super::convert::{self, condition, remembered};
 use super::names::Names;
-use super::waits::{backup_waits, explain, ignored_peers};
+use super::waits::{backup_waits, ignored_peers};
 use super::{backups, fix, full_disk, health};
 use crate::code::Code as Run;
 use crate::code::remedy::{self, Row};
@@ -19,7 +19,7 @@ use e2d_core::decision::action::Kind;
 use e2d_core::decision::reason::Reason;
 use e2d_core::decision::report::Report;
 use e2d_core::decision::safety;
-use e2d_core::decision::step::Wait;
+use e2d_core::decision::wait::{Blocked, Wait};
 use e2d_core::observe::{Gate, World};
 use e2d_core::operator;
 use e2d_core::plan::{Verdict, deltas};
@@ -39,6 +39,9 @@ pub(crate) struct Daemon<'a> {
     pub(crate) degraded: Vec<Condition>,
     pub(crate) certificates: Vec<Certificate>,
     pub(crate) advice: Vec<String>,
+    /// The planner's decisions that wait.
+    pub(crate) blocked: &'a [Blocked],
+    /// What the backups wait for.
     pub(crate) waits: &'a [Wait],
 }
 
@@ -57,15 +60,15 @@ impl PublishedState {
 
 /// Builds the status that the reconciler publishes after each plan.
 ///
-/// `world` is what this node has observed, and `report` has the actions and waits that the planner chose from it.
+/// `world` is what this node has observed, and `report` has the actions that the planner chose from it.
 pub(crate) fn collect(daemon: Daemon<'_>, world: &World, report: &Report, metrics: &Stats) -> StatusReply {
     let status = world.status();
     let actions = report.lines.iter().filter(|line| matches!(line.verdict, Verdict::Act(_)));
-    let (waits, waiting) = waits(world, report).into_iter().chain(backup_waits(world, daemon.waits)).unzip();
+    let (waits, waiting) = waits(world, daemon.blocked).into_iter().chain(backup_waits(world, daemon.waits)).unzip();
     // An etcd that is not serving may still name a former leader.
     let leader = if world.serves() { status.and_then(|status| status.leader) } else { None };
 
-    let mut advice = advice(world, report, daemon.replica.as_ref().map_or("", |replica| &replica.url));
+    let mut advice = advice(world, daemon.blocked, daemon.replica.as_ref().map_or("", |replica| &replica.url));
     advice.extend(daemon.advice);
     let has_drill_failed = metrics.drilled.as_ref().is_some_and(|last| last.drill.failure_reason().is_some());
     if has_drill_failed {
@@ -153,13 +156,10 @@ pub(crate) fn collect(daemon: Daemon<'_>, world: &World, report: &Report, metric
 ///
 /// Each is returned as a line of text and as a condition with a reason code. A node that is shutting down for its
 /// instance's termination reports only the planner's waits and that fact.
-fn waits(world: &World, report: &Report) -> Vec<(String, Condition)> {
-    let planned = report.lines.iter().filter_map(|line| match &line.verdict {
-        Verdict::Wait(reason) => {
-            let (code, message) = explain(world, reason);
-            Some((format!("{}: waiting ({code}): {message}", line.decision), condition(code, message)))
-        }
-        _ => None,
+fn waits(world: &World, blocked: &[Blocked]) -> Vec<(String, Condition)> {
+    let planned = blocked.iter().map(|Blocked { decision, wait, .. }| {
+        let code = wait.code();
+        (format!("{decision}: waiting ({code}): {wait}"), condition(code, wait.to_string()))
     });
     let wait = |topic: &str, code: Code, message: String| (format!("{topic}: {message}"), condition(code, message));
 

@@ -377,7 +377,7 @@ impl Reconciler {
         }
         self.world.track_first_snapshot();
         self.context.binaries.select(e2d_core::protocol::upgrade::select(&self.world));
-        let Schedule { plan, step, waits, .. } = plan::schedule(&self.world);
+        let Schedule { plan, step, waits, blocked, .. } = plan::schedule(&self.world);
         self.follow_schedule(step, &waits);
 
         let hold = self.holds.current(self.world.now);
@@ -393,7 +393,7 @@ impl Reconciler {
             self.executor.leaving_voters.send_replace(plan::stop::leaving_voters(&self.world));
         }
         self.update_degraded(&plan.report);
-        self.publish(&plan.report);
+        self.publish(&plan.report, &blocked);
 
         let actions: Vec<(Track, Action)> = plan.actions().map(|(track, action)| (track, action.clone())).collect();
         // Tell the delta writer which stream to write, if any.
@@ -402,7 +402,7 @@ impl Reconciler {
         let awaits_listing = self.awaits_listing(plan.node.as_ref());
         let Plan { look_every: store_poll_interval, report, .. } = plan;
 
-        self.log_waits(&report);
+        self.log_waits(&report, &blocked);
         self.log_quota_exceeded(&report);
 
         self.poll_for_new_lineage();

@@ -5,7 +5,7 @@ use crate::host::Host;
 use crate::sim::{Event, Sim};
 use e2d_core::base::id::MemberId;
 use e2d_core::decision::reason::Reason;
-use e2d_core::decision::step::Wait;
+use e2d_core::decision::wait::Wait;
 use e2d_core::operator::{self, RequestKind, abandoned};
 use e2d_core::plan::{Track, Verdict, plan};
 use e2d_core::state::epoch_end::AfterPause;

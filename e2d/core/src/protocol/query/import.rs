@@ -33,8 +33,7 @@ pub(crate) fn origin<'a>(world: &World, view: &'a StoreView) -> Result<Origin<'a
     }
 }
 
-/// Returns a node that objects to an empty cluster although the backup store is empty, and why (S2). This refines the
-/// wait [`Reason::OldBackups`].
+/// Returns a node that objects to an empty cluster although the backup store is empty, and why (S2).
 #[must_use]
 pub fn bootstrap_veto(world: &World) -> Option<(NodeId, BootstrapVeto)> {
     if !matches!(origin(world, world.store_view()?), Ok(Origin::Nothing)) {

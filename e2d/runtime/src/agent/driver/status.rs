@@ -9,6 +9,8 @@ use crate::status::proof::Proof;
 use crate::status::{health, live};
 use e2d_agent::{Code, Problem};
 use e2d_core::base::id::Epoch;
+use e2d_core::decision::wait::Blocked;
+use e2d_core::plan::Verdict;
 use std::sync::Arc;
 use tokio::time::Instant;
 
@@ -53,8 +55,15 @@ impl Driver {
         let mut degraded = engine.degraded.conditions();
         degraded.extend(agent.problems().into_iter().chain(self.key_problem.clone()).map(condition));
 
+        let blocked = agent.backup_plan().lines.iter().filter_map(|line| match &line.verdict {
+            Verdict::Wait(reason) => Some(Blocked::new(line.decision, reason.clone().into())),
+            _ => None,
+        });
+        let blocked: Vec<Blocked> = blocked.collect();
+
         let daemon = live::Daemon {
             config: None,
+            blocked: &blocked,
             waits: &[],
             etcd_version: self.etcd_version.clone(),
             store_url: Some(engine.store.describe()),

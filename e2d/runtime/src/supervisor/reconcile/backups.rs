@@ -3,7 +3,7 @@
 use super::{Reconciler, details, send_if_changed};
 use crate::code::Code;
 use crate::engine::audit::Audited;
-use crate::status::waits::MISSING_BRANCH_RECORD;
+use e2d_core::decision::wait::MISSING_BRANCH_RECORD;
 use e2d_core::observe::{BackupComparison, Finding};
 use e2d_core::protocol::branches;
 

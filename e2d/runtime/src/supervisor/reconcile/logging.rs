@@ -6,11 +6,11 @@ use crate::node::journal::{Entry, Journal, Topic};
 use crate::proto::StatusReply;
 use crate::status::notes::Notes;
 use crate::status::stall::{Stall, StallTimer};
-use crate::status::waits::explain;
 use camino::Utf8Path;
 use e2d_core::base::code::Code as CoreCode;
 use e2d_core::decision::action::Kind;
 use e2d_core::decision::report::{Line, Report};
+use e2d_core::decision::wait::Blocked;
 use e2d_core::plan::Verdict;
 
 /// The decision log, and the state that keeps repeats out of it.
@@ -92,7 +92,7 @@ impl Reconciler {
     }
 
     /// Logs the plan's waits if its summary has changed.
-    pub(super) fn log_waits(&mut self, report: &Report) {
+    pub(super) fn log_waits(&mut self, report: &Report, blocked: &[Blocked]) {
         let plan: Vec<_> = report.lines.iter().map(summarize).collect();
         let has_changed = plan != self.log.last_plan;
         for note in self.log.notes.next(&self.world, report, has_changed) {
@@ -105,13 +105,11 @@ impl Reconciler {
 
         self.log.last_plan = plan;
         tracing::debug!(plan = %report, "plan");
-        for Line { decision, verdict } in &report.lines {
-            if let Verdict::Wait(reason) = verdict {
-                let (code, message) = explain(&self.world, reason);
-                tracing::info!(waits = format!("{decision}: {message}"), reason = %code, "waiting");
-                let topic = Topic::of_wait(&self.world, reason);
-                self.record_with_topic(topic, decision, message, "waits".to_owned(), Some(code));
-            }
+        for Blocked { decision, wait, .. } in blocked {
+            let (code, message) = (wait.code(), wait.to_string());
+            tracing::info!(waits = format!("{decision}: {message}"), reason = %code, "waiting");
+            let topic = Topic::of_wait(&self.world, &wait.released());
+            self.record_with_topic(topic, decision, message, "waits".to_owned(), Some(code));
         }
     }
 }

@@ -11,6 +11,7 @@ use e2d_core::base::time::Moment;
 use e2d_core::decision::action::{Action, Kind};
 use e2d_core::decision::reason::Reason;
 use e2d_core::decision::report::{Line, Report};
+use e2d_core::decision::wait::Blocked;
 use e2d_core::observe::{Failure, Policy, Process};
 use e2d_core::plan::{Verdict, resync};
 use e2d_gossip::{Rejection, State, View};
@@ -177,7 +178,7 @@ impl Reconciler {
 
     /// Publishes the current status to the admin API and the metrics endpoint, with advice for the operator. Also
     /// records in the gossiped node details whether etcd is down because of a full disk.
-    pub(super) fn publish(&mut self, report: &Report) {
+    pub(super) fn publish(&mut self, report: &Report, blocked: &[Blocked]) {
         // `wanted` is the desired cluster size. The metrics are copy-on-write, so write only if it has changed.
         if self.metrics.numbers.wanted != self.world.size() {
             self.numbers_mut().wanted = self.world.size();
@@ -207,6 +208,7 @@ impl Reconciler {
             degraded: context.degraded.conditions(),
             certificates: context.certificates.as_ref().map(Certificates::expiries).unwrap_or_default(),
             advice,
+            blocked,
             waits: &self.steps.waits,
         };
         let status = live::collect(daemon, &self.world, report, &self.metrics.numbers);

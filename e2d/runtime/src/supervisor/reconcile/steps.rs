@@ -3,10 +3,10 @@
 use super::Reconciler;
 use crate::code::Code;
 use crate::node::journal::Topic;
-use crate::status::waits;
 use crate::supervisor::event::{Event, StepOutcome};
 use e2d_core::base::time::Moment;
-use e2d_core::decision::step::{NewBranch, Step, Wait};
+use e2d_core::decision::step::{NewBranch, Step};
+use e2d_core::decision::wait::Wait;
 use e2d_core::observe::Process;
 use e2d_core::state::branches::Origin;
 use std::mem::discriminant;
@@ -35,7 +35,7 @@ impl Reconciler {
 
         // A failed step has its own entry.
         for wait in waits.iter().filter(is_new).filter(|wait| !matches!(wait, Wait::Backoff { .. })) {
-            let code = waits::code_of(wait);
+            let code = wait.code();
             tracing::info!(waits = format!("{DECISION}: {wait}"), reason = %code, "waiting");
             self.record(DECISION, wait.to_string(), "waits".to_owned(), Some(code));
         }

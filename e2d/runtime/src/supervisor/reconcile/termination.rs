@@ -86,7 +86,7 @@ impl Reconciler {
 
             self.world.set_time(self.context.now());
             self.ping_watchdog();
-            self.publish(&Report { lines: vec![] });
+            self.publish(&Report { lines: vec![] }, &[]);
 
             let is_drained = *self.observers.lifecycle.borrow() == Lifecycle::Drained;
             if !is_drained {
