@@ -47,6 +47,8 @@ fn a_blocked_port_is_reported_until_a_connection_succeeds() {
     assert_eq!(peer_port::blocked_learner(&blocked_for(5)), None);
 
     let mut world = blocked_for(15);
+    // Otherwise the leader first records the learner in the store.
+    world.policy.has_store = false;
     assert_eq!(peer_port::blocked_learner(&world).map(|(learner, _)| learner.id), Some(LEARNER));
     assert!(is_reported(&world));
 
