@@ -16,6 +16,8 @@ use std::net::{IpAddr, SocketAddr, UdpSocket};
 use std::time::Duration;
 use tokio::signal::unix::{SignalKind, signal};
 
+const LOG_TARGET: &str = "control_plane::cli::advertise";
+
 const ADDRESS_CHECK_INTERVAL: Duration = Duration::from_secs(2);
 const EXAMPLE: &str = "\
 Each service resolves as NAME.service.CLUSTER_DOMAIN while its check passes. To run this command under systemd, enable \
@@ -86,11 +88,13 @@ async fn serve(config: Config, key: &PoolKey) -> Result<(), Failure> {
     };
 
     let pool = pool::join(SocketAddr::new(ip, config.gossip_port), key, config.seeds).await?;
-    tracing::info!("advertising services at {ip}");
+    tracing::info!(target: LOG_TARGET, "advertising services at {ip}");
     systemd::notify_ready();
 
     tokio::select! {
-        () = advertise(&pool, &config.services, report, stop) => tracing::info!("withdrew all services"),
+        () = advertise(&pool, &config.services, report, stop) => {
+            tracing::info!(target: LOG_TARGET, "withdrew all services");
+        }
         () = address_lost(ip) => {
             let error = Code::PoolListenFailed.error(format!("this machine no longer has address {ip}"));
             return Err(super::failed(error.hint("restart the advertiser; its unit does").exit(Exit::TryAgain).into()));
@@ -121,8 +125,8 @@ async fn detect_address(seeds: &[Seed]) -> Result<IpAddr, Failure> {
 fn report(Service { name, port, .. }: &Service, result: Result<(), String>) {
     let reason = Code::ServiceCheckFailed;
     if let Err(cause) = result {
-        tracing::warn!(%reason, "{reason}: service {name} (port {port}) is unhealthy: {cause}");
+        tracing::warn!(target: LOG_TARGET, %reason, "{reason}: service {name} (port {port}) is unhealthy: {cause}");
     } else {
-        tracing::info!("service {name} (port {port}) is healthy");
+        tracing::info!(target: LOG_TARGET, "service {name} (port {port}) is healthy");
     }
 }

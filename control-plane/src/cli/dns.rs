@@ -16,6 +16,8 @@ use std::net::SocketAddr;
 use tokio::signal::unix::{SignalKind, signal};
 use tokio::sync::watch::Sender;
 
+const LOG_TARGET: &str = "control_plane::cli::dns";
+
 /// Arguments of `dns`.
 #[derive(Debug, Args)]
 #[command(after_help = "`control-plane boot` runs this command as kube-controller-dns.service.")]
@@ -103,6 +105,6 @@ pub(super) async fn listen(address: SocketAddr) -> Result<Listener, Failure> {
     let hint = format!("check that the address is local and the port is free: `ss -tulpn sport = {}`", address.port());
     let context = Code::DnsListenFailed.error(format!("cannot listen on {address}")).hint(hint);
     let listener = Listener::bind(address).await.context(context).map_err(failed)?;
-    tracing::info!(%address, "serving DNS");
+    tracing::info!(target: LOG_TARGET, %address, "serving DNS");
     Ok(listener)
 }

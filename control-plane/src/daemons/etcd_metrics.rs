@@ -15,6 +15,8 @@ use std::time::Duration;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Mutex, Semaphore};
 
+const LOG_TARGET: &str = "control_plane::daemons::etcd_metrics";
+
 const MAX_CONNECTIONS: usize = 64;
 const MAX_HEADER_BYTES: usize = 16 * 1024;
 /// The lifetime of a connection, which serves one request. It is Prometheus' default scrape timeout.
@@ -41,7 +43,7 @@ pub(crate) async fn serve(listener: TcpListener, e2d: String) {
                 });
             }
             Err(error) => {
-                tracing::debug!(%error, "failed to accept a connection");
+                tracing::debug!(target: LOG_TARGET, %error, "failed to accept a connection");
                 tokio::time::sleep(Duration::from_millis(100)).await;
             }
         }
@@ -56,7 +58,7 @@ async fn serve_connection(stream: TcpStream, e2d: &Mutex<String>) {
     let mut http = http1::Builder::new();
     http.keep_alive(false).max_buf_size(MAX_HEADER_BYTES);
     if let Err(error) = http.serve_connection(TokioIo::new(stream), service).await {
-        tracing::debug!(%error, "metrics connection failed");
+        tracing::debug!(target: LOG_TARGET, %error, "metrics connection failed");
     }
 }
 

@@ -30,6 +30,8 @@ use kube::Client;
 use std::time::Duration;
 use tokio::signal::unix::{SignalKind, signal};
 
+const LOG_TARGET: &str = "control_plane::daemons::node_controller";
+
 const LEASE: &str = "node-controller";
 const LEASE_DURATION: Duration = Duration::from_secs(15);
 /// How often the client certificate is reloaded.
@@ -52,7 +54,7 @@ impl NodeController {
     /// Runs until SIGTERM. API and EC2 errors are logged and retried.
     pub(crate) async fn run(&self) -> Result<()> {
         let mut terminate = signal(SignalKind::terminate())?;
-        tracing::info!("waiting for Lease kube-system/{LEASE}");
+        tracing::info!(target: LOG_TARGET, "waiting for Lease kube-system/{LEASE}");
         loop {
             let client = kube_client::connect(&self.kubeconfig).await;
             let client = client.context(Code::InvalidKubeconfig.error("cannot configure the Kubernetes API client"))?;
@@ -75,7 +77,7 @@ impl NodeController {
         if tokio::time::timeout(STANDBY_RELOAD_INTERVAL, election.acquire()).await.is_err() {
             return;
         }
-        tracing::info!("acquired Lease kube-system/{LEASE}");
+        tracing::info!(target: LOG_TARGET, "acquired Lease kube-system/{LEASE}");
         let sweep = async {
             match &self.ec2 {
                 Some((ec2, own_instance)) => Box::pin(sweeper::run(client, ec2, own_instance)).await,
@@ -91,6 +93,6 @@ impl NodeController {
             () = pod_identity::run(client) => {}
             () = Box::pin(services::run(client, self.aws.as_ref())) => {}
         }
-        tracing::warn!(reason = %Code::LeaderElectionFailed, "lost Lease kube-system/{LEASE}");
+        tracing::warn!(target: LOG_TARGET, reason = %Code::LeaderElectionFailed, "lost Lease kube-system/{LEASE}");
     }
 }

@@ -19,6 +19,8 @@ use std::convert::Infallible;
 use std::time::Duration;
 use tokio::sync::watch::Sender;
 
+const LOG_TARGET: &str = "control_plane::daemons::node_watch";
+
 /// A page is held in memory, and a Node's metadata takes several kilobytes.
 const PAGE_SIZE: u32 = 100;
 /// The client's 20 s read timeout must fall between this and the watcher's idle timeout, which is 5 s longer. Only the
@@ -44,6 +46,7 @@ pub(crate) async fn run(kubeconfig: &Utf8Path, zones: &Sender<Zones>) -> Infalli
         if error != last_error {
             let effect = if zones.borrow().nodes.is_some() { "the last known records" } else { "SERVFAIL" };
             tracing::warn!(
+                target: LOG_TARGET,
                 reason = %Code::NodeWatchFailed,
                 %error,
                 "cannot watch Nodes; retrying, and answering with {effect}"
@@ -69,7 +72,7 @@ async fn sync(kubeconfig: &Utf8Path, zones: &Sender<Zones>, last_error: &mut Str
             Event::InitDone => {
                 let count = listed.count();
                 zones.send_modify(|zones| zones.nodes = Some(std::mem::take(&mut listed)));
-                tracing::info!("synced Nodes: {count}");
+                tracing::info!(target: LOG_TARGET, "synced Nodes: {count}");
                 last_error.clear();
             }
             Event::Apply(node) => update(&|nodes| insert(nodes, &node)),

@@ -8,6 +8,8 @@ use std::time::{Duration, Instant};
 use tokio::net::TcpStream;
 use tokio::time::{sleep, timeout};
 
+const LOG_TARGET: &str = "control_plane::daemons::pool_monitor";
+
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// How often seeds are resolved while one of them is a member; otherwise, at every poll.
 const RESOLVE_INTERVAL: Duration = Duration::from_secs(15);
@@ -49,7 +51,7 @@ pub(crate) async fn follow_seeds(pool: Pool, seeds: Vec<Seed>) {
 
         let is_joined = pool.has_any(&addresses);
         if is_joined && !was_joined {
-            tracing::info!(address = %pool.address(), "joined the service pool");
+            tracing::info!(target: LOG_TARGET, address = %pool.address(), "joined the service pool");
             log = ProblemLog::default();
         } else if !is_joined && let Some(problem) = diagnose(&pool, &seeds, &addresses).await {
             log.report(problem);
@@ -100,7 +102,7 @@ impl ProblemLog {
         }
         self.polls = self.polls.saturating_add(1);
         if self.polls >= CONFIRMATIONS && self.logged_at.is_none_or(|at| at.elapsed() >= REPEAT_INTERVAL) {
-            tracing::warn!(reason = %code, "{code}: {message}");
+            tracing::warn!(target: LOG_TARGET, reason = %code, "{code}: {message}");
             self.logged_at = Some(Instant::now());
         }
     }
@@ -114,6 +116,7 @@ pub(crate) async fn report_wrong_keys(pool: Pool) {
         if dropped > 0 {
             let reason = Code::PoolKeyMismatch;
             tracing::warn!(
+                target: LOG_TARGET,
                 %reason,
                 "{reason}: dropped {dropped} gossip packets with an unknown key; the sender logs the same reason code"
             );

@@ -17,6 +17,8 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 use tokio::sync::watch;
 
+const LOG_TARGET: &str = "control_plane::daemons::routes";
+
 /// How often the routes are read while there is nothing to do. Shorter than failure detection.
 const REFRESH_INTERVAL: Duration = Duration::from_secs(5);
 /// Bounds the SDK's retries, which must not outlive the decision behind a request.
@@ -103,7 +105,14 @@ impl Failover {
         }
         table.hop = Hop::Controller(self.own);
         let cause = if table.home == self.own { "its own zone" } else { "failover" };
-        tracing::info!(%cidr, table = id, %interface, cause, "routed the Service CIDR to this controller");
+        tracing::info!(
+            target: LOG_TARGET,
+            %cidr,
+            table = id,
+            %interface,
+            cause,
+            "routed the Service CIDR to this controller"
+        );
         Ok(())
     }
 }

@@ -12,6 +12,8 @@ use control_plane_aws::Metadata;
 use std::time::Duration;
 use tokio::process::Command;
 
+const LOG_TARGET: &str = "control_plane::daemons::termination";
+
 /// The units to stop. Includes boot, which would otherwise restart the others. The components release their Leases
 /// during the API server's shutdown delay.
 const UNITS: [&str; 6] = [
@@ -32,10 +34,12 @@ pub(crate) async fn run() -> Result<()> {
     fs_err::write(SERVING_FILE, "")?;
     systemd::notify_ready();
     wait_for_notice().await;
-    tracing::info!("instance is terminating; stopping the API server");
+    tracing::info!(target: LOG_TARGET, "instance is terminating; stopping the API server");
     match stop_units().await {
-        Ok(()) => tracing::info!("API server stopped; e2d may now stop etcd"),
-        Err(error) => tracing::warn!(reason = %Code::SystemctlFailed, "{error:#}; e2d may now stop etcd"),
+        Ok(()) => tracing::info!(target: LOG_TARGET, "API server stopped; e2d may now stop etcd"),
+        Err(error) => {
+            tracing::warn!(target: LOG_TARGET, reason = %Code::SystemctlFailed, "{error:#}; e2d may now stop etcd");
+        }
     }
     fs_err::remove_file(SERVING_FILE)?;
     std::future::pending().await
@@ -61,7 +65,7 @@ async fn stop_units() -> Result<()> {
         () = etcd_outage() => "etcd is not serving",
         () = tokio::time::sleep(STOP_TIMEOUT) => "the graceful stop timed out",
     };
-    tracing::info!(cause, "killing the remaining components");
+    tracing::info!(target: LOG_TARGET, cause, "killing the remaining components");
     // The queued stop jobs keep systemd from restarting them.
     systemctl(&["kill", "--signal=KILL"]).await
 }

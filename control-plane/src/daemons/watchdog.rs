@@ -18,6 +18,8 @@ use plan::{Action, Epoch, State};
 use std::net::SocketAddr;
 use std::time::{Duration, Instant};
 
+const LOG_TARGET: &str = "control_plane::daemons::watchdog";
+
 pub(crate) const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// The units to restart after a restore.
 pub(crate) const STALE_AFTER_RESTORE: [&str; 2] = ["kube-controller-manager", "kube-scheduler"];
@@ -34,7 +36,12 @@ pub(crate) async fn run(api_server: SocketAddr, peers: &[SocketAddr], ca: &Utf8P
         let observed = observe::controller(api_server, peers, ca).await;
         for action in state.plan(&observed, started.elapsed()) {
             if let Err(error) = apply(action, &mut state).await {
-                tracing::warn!(reason = %error.code(), error = %chain(&error), "cannot restart a component; retrying");
+                tracing::warn!(
+                    target: LOG_TARGET,
+                    reason = %error.code(),
+                    error = %chain(&error),
+                    "cannot restart a component; retrying"
+                );
                 break;
             }
         }
@@ -47,6 +54,7 @@ async fn apply(action: Action, state: &mut State) -> Result<(), UnitError> {
     match action {
         Action::KillApiServer { peer, outage } => {
             tracing::warn!(
+                target: LOG_TARGET,
                 reason = %Code::ApiServerWithoutEtcd,
                 outage_s = outage.as_secs(),
                 ready_peer = %peer,
@@ -59,7 +67,13 @@ async fn apply(action: Action, state: &mut State) -> Result<(), UnitError> {
         }
         Action::RestartStaleComponents(Epoch(epoch)) => {
             let units = STALE_AFTER_RESTORE.join(" and ");
-            tracing::info!(reason = %Code::EtcdEpochChanged, epoch, units, "etcd serves a new epoch; restarting units");
+            tracing::info!(
+                target: LOG_TARGET,
+                reason = %Code::EtcdEpochChanged,
+                epoch,
+                units,
+                "etcd serves a new epoch; restarting units"
+            );
 
             // After an etcd restore, their caches are newer than the data. `try-restart` starts no stopped unit.
             for unit in STALE_AFTER_RESTORE {
@@ -69,7 +83,12 @@ async fn apply(action: Action, state: &mut State) -> Result<(), UnitError> {
         Action::RecordEpoch(epoch) => {
             // The file matters only after a restart of the watchdog, so a failed write is not fatal.
             if let Err(error) = fs_err::write(EPOCH_FILE, &epoch.0) {
-                tracing::warn!(reason = %Code::SystemError, error = %chain(&error), "cannot record the epoch");
+                tracing::warn!(
+                    target: LOG_TARGET,
+                    reason = %Code::SystemError,
+                    error = %chain(&error),
+                    "cannot record the epoch"
+                );
             }
             state.epoch = Some(epoch);
         }

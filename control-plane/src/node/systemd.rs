@@ -14,6 +14,8 @@ use std::io;
 use std::time::{Duration, Instant};
 use tokio::process::Command;
 
+const LOG_TARGET: &str = "control_plane::node::systemd";
+
 /// How long a component may take to become ready. e2d and the API server wait for the other controllers.
 const READY_TIMEOUT: Duration = Duration::from_mins(15);
 /// The number of restarts that counts as a crash loop.
@@ -202,7 +204,7 @@ pub(crate) async fn kill(name: &'static str) -> Result<(), UnitError> {
 /// Reports readiness to systemd. Does nothing outside a `Type=notify` unit.
 pub(crate) fn notify_ready() {
     if let Err(error) = sd_notify::notify(&[sd_notify::NotifyState::Ready]) {
-        tracing::warn!(reason = %Code::SystemError, %error, "cannot report readiness to systemd");
+        tracing::warn!(target: LOG_TARGET, reason = %Code::SystemError, %error, "cannot report readiness to systemd");
     }
 }
 

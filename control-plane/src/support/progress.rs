@@ -13,6 +13,8 @@ use std::io::{self, Write as _};
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
 
+const LOG_TARGET: &str = "control_plane::support::progress";
+
 /// Interval at which an unchanged wait is reported again as a plain line.
 const REPEAT_INTERVAL: Duration = Duration::from_secs(10);
 /// The length in bytes at which a plain line stops listing items.
@@ -118,7 +120,7 @@ impl Progress {
     /// Like [`Self::report`], but for a daemon: logs a warning.
     pub(crate) fn warn(&mut self, code: Code, message: &str) {
         if self.next_line(code, message, self.elapsed()).is_some() {
-            tracing::warn!(reason = %code, "{message}");
+            tracing::warn!(target: LOG_TARGET, reason = %code, "{message}");
         }
     }
 

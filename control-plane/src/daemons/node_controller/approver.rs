@@ -12,6 +12,8 @@ use kube::{Api, Client, ResourceExt};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
+const LOG_TARGET: &str = "control_plane::daemons::node_controller::approver";
+
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 const MAX_RETRY_DELAY: Duration = Duration::from_secs(30);
 
@@ -90,14 +92,15 @@ impl Approver<'_> {
         let ids: Vec<String> = requesters.filter_map(|node| node.instance.clone()).collect();
         let found = self.ec2?.lookup(&ids).await.map(|lookup| lookup.found);
         let code = Code::NodeInstanceLookupFailed;
-        Some(found.inspect_err(|error| tracing::warn!(reason = %code, "{code}: {error}")).unwrap_or_default())
+        let found = found.inspect_err(|error| tracing::warn!(target: LOG_TARGET, reason = %code, "{code}: {error}"));
+        Some(found.unwrap_or_default())
     }
 
     fn defer(&mut self, name: &str, reason: String) {
         let (now, previous) = (Instant::now(), self.deferred.get(name));
         if previous.is_none_or(|previous| previous.reason != reason) {
             let code = Code::KubeletCsrPending;
-            tracing::warn!(reason = %code, "{code}: CSR {name:?}: {reason}");
+            tracing::warn!(target: LOG_TARGET, reason = %code, "{code}: CSR {name:?}: {reason}");
         }
         let since = previous.map_or(now, |previous| previous.since);
         let retry_at = now + ((now - since) / 4).min(MAX_RETRY_DELAY);
@@ -125,9 +128,9 @@ async fn decide(api: &Api<Csr>, mut csr: Csr, denial: Option<String>) -> Result<
     let updated = api.replace_subresource("approval", &name, &PostParams::default(), &csr).await;
     updated.map_err(|error| format!("cannot update the approval: {error}"))?;
     if let Some(denial) = denial {
-        tracing::warn!(reason = %Code::KubeletCsrDenied, "denied {subject}: {denial}");
+        tracing::warn!(target: LOG_TARGET, reason = %Code::KubeletCsrDenied, "denied {subject}: {denial}");
     } else {
-        tracing::info!("approved {subject}");
+        tracing::info!(target: LOG_TARGET, "approved {subject}");
     }
     Ok(())
 }

@@ -15,6 +15,8 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+const LOG_TARGET: &str = "control_plane::daemons::node_controller::labeler";
+
 const POLL_INTERVAL: Duration = Duration::from_secs(3);
 
 /// Runs until cancelled.
@@ -36,7 +38,7 @@ pub(super) async fn run(client: &Client, name: &str, kubeconfig: &Utf8Path) {
         let Some(patch) = api.get(name).await.ok().and_then(|node| plan(&node, machine_id.trim())) else { continue };
 
         match api.patch(name, &PatchParams::default(), &Patch::Merge(patch)).await {
-            Ok(_) => tracing::info!("set the role labels of Node {name}"),
+            Ok(_) => tracing::info!(target: LOG_TARGET, "set the role labels of Node {name}"),
             Err(error) if kube_client::is_stale(&error) => {}
             Err(error) => {
                 let message = format!("cannot label Node {name}: {}", kube_client::describe(&error));

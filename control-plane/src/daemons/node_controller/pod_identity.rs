@@ -16,6 +16,8 @@ use kube::{Api, Client, ResourceExt as _, Result};
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
 
+const LOG_TARGET: &str = "control_plane::daemons::node_controller::pod_identity";
+
 const POLL_INTERVAL: Duration = Duration::from_secs(3);
 /// When to repair, in seconds after the webhook's replicas or the leader changed. The later passes are for a disruption
 /// budget that delays an eviction, and for a webhook that has yet to load a restored certificate.
@@ -154,11 +156,25 @@ async fn evict(client: &Client, pod: &Pod) {
 /// One object's failure must not keep the others from being repaired.
 fn log(action: &str, object: &str, response: Result<()>) {
     match response {
-        Ok(()) => tracing::info!(action, object, "repairing a workload that needs the Pod identity webhook"),
+        Ok(()) => {
+            tracing::info!(
+                target: LOG_TARGET,
+                action,
+                object,
+                "repairing a workload that needs the Pod identity webhook"
+            );
+        }
         Err(error) if kube_client::is_stale(&error) => {}
         Err(error) => {
             let error = kube_client::describe(&error);
-            tracing::warn!(reason = %Code::ApiRequestFailed, action, object, %error, "cannot repair a workload");
+            tracing::warn!(
+                target: LOG_TARGET,
+                reason = %Code::ApiRequestFailed,
+                action,
+                object,
+                %error,
+                "cannot repair a workload"
+            );
         }
     }
 }

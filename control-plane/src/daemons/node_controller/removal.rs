@@ -14,6 +14,8 @@ use kube::api::{DeleteParams, ListParams, Patch, PatchParams, Preconditions};
 use kube::{Api, Client, Result};
 use serde_json::json;
 
+const LOG_TARGET: &str = "control_plane::daemons::node_controller::removal";
+
 const OUT_OF_SERVICE: &str = "node.kubernetes.io/out-of-service";
 /// After this long, Kubernetes forces the detach even without the taint.
 const DETACH_TIMEOUT: SignedDuration = SignedDuration::from_mins(6);
@@ -43,7 +45,13 @@ pub(super) async fn advance(client: &Client, terminated: &[(&Node, String)]) {
             && !kube_client::is_stale(&error)
         {
             let error = kube_client::describe(&error);
-            tracing::warn!(reason = %Code::ApiRequestFailed, %error, "cannot remove Node {} or its Pods", node.name);
+            tracing::warn!(
+                target: LOG_TARGET,
+                reason = %Code::ApiRequestFailed,
+                %error,
+                "cannot remove Node {} or its Pods",
+                node.name
+            );
         }
     }
 }
@@ -82,12 +90,13 @@ async fn apply(client: &Client, node: &Node, step: Step, evidence: &str) -> Resu
     match step {
         Step::Taint(taints) => match set_taints(client, node, &taints).await {
             Ok(()) => {
-                tracing::info!(evidence, "marked Node {} as out of service", node.name);
+                tracing::info!(target: LOG_TARGET, evidence, "marked Node {} as out of service", node.name);
                 delete_pods(client, node).await
             }
             // A restored etcd can hold the RBAC of a release that only deleted Nodes.
             Err(kube::Error::Api(status)) if status.code == 403 && !node.is_ready => {
                 tracing::warn!(
+                    target: LOG_TARGET,
                     reason = %Code::ApiRequestFailed,
                     error = %status.message,
                     "cannot taint Node {}, so its volumes detach only after 6 minutes",
@@ -122,7 +131,7 @@ async fn delete_node(client: &Client, node: &Node, evidence: &str) -> Result<()>
     let preconditions = Preconditions { uid: node.uid.clone(), resource_version: node.resource_version.clone() };
     let params = DeleteParams::default().preconditions(preconditions);
     Api::<v1::Node>::all(client.clone()).delete(&node.name, &params).await?;
-    tracing::info!(evidence, "deleted Node {}", node.name);
+    tracing::info!(target: LOG_TARGET, evidence, "deleted Node {}", node.name);
 
     pods::delete_orphans(client, &node.name).await
 }

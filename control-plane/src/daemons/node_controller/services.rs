@@ -19,6 +19,8 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+const LOG_TARGET: &str = "control_plane::daemons::node_controller::services";
+
 const CONFIG_MAP: &str = "load-balancer-services";
 const RETRY_ANNOTATION: &str = "control-plane.e2d/retried-at";
 const ANNOTATE_INTERVAL: Duration = Duration::from_secs(3);
@@ -77,7 +79,7 @@ async fn update(client: &Client, mut service: Service, defaults: &Defaults) -> k
     if !annotations.is_empty() {
         let metadata = json!({"resourceVersion": service.resource_version(), "annotations": annotations});
         service = patch(client, &namespace, &name, metadata).await?;
-        tracing::info!("set the load balancer defaults of Service {namespace}/{name}");
+        tracing::info!(target: LOG_TARGET, "set the load balancer defaults of Service {namespace}/{name}");
     }
 
     if let Some(managers) = service_defaults::other_managers(&service) {
@@ -108,7 +110,10 @@ async fn sweep(client: &Client, aws: &Aws, misses: &mut Misses) -> Result<()> {
         let options = DeleteParams::default().preconditions(Preconditions { uid: Some(uid), resource_version: None });
         let api = Api::<DynamicObject>::namespaced_with(client.clone(), &namespace, &target_bindings::resource());
         api.delete(&name, &options).await?;
-        tracing::info!("deleted TargetGroupBinding {namespace}/{name}, whose target group no longer exists");
+        tracing::info!(
+            target: LOG_TARGET,
+            "deleted TargetGroupBinding {namespace}/{name}, whose target group no longer exists"
+        );
 
         // The controller looks at an unchanged Service only every ten hours.
         let touch = json!({"annotations": {RETRY_ANNOTATION: Timestamp::now().to_string()}});

@@ -9,6 +9,8 @@ use control_plane_aws::{AwsError, ChangeSet, ErrorKind, ResourceChange, Template
 use jiff::Timestamp;
 use std::time::{Duration, Instant};
 
+const LOG_TARGET: &str = "control_plane::deploy::cloudformation::change_set";
+
 const TIMEOUT: Duration = Duration::from_mins(10);
 /// How long a new change set may be reported as not found. If it is still missing, the execution of another change set
 /// has deleted it.
@@ -92,7 +94,13 @@ impl<'a> Proposal<'a> {
                 target.aws.create_change_set(stack, name, is_new_stack, template).await?;
 
                 let hint = "allow cloudformation:TagResource and UntagResource; the stack's next update sets its tags";
-                tracing::warn!(reason = %Code::AwsAccessDenied, %error, hint, "cannot tag stack {stack}");
+                tracing::warn!(
+                    target: LOG_TARGET,
+                    reason = %Code::AwsAccessDenied,
+                    %error,
+                    hint,
+                    "cannot tag stack {stack}"
+                );
                 Ok(())
             }
             result => Ok(result?),

@@ -10,6 +10,8 @@ use anyhow::Result;
 use control_plane_aws::ErrorKind;
 use std::collections::BTreeMap;
 
+const LOG_TARGET: &str = "control_plane::deploy::up::parameter_tags";
+
 /// Whose parameters to tag.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Owner {
@@ -52,7 +54,13 @@ pub(super) async fn apply(target: &Target) -> Result<()> {
         match target.aws.retag_parameter(&name, &obsolete).await {
             Err(error) if error.kind == ErrorKind::Denied => {
                 let hint = "allow the action, and run `control-plane up` again";
-                tracing::warn!(reason = %Code::AwsAccessDenied, %error, hint, "cannot tag the SSM parameters");
+                tracing::warn!(
+                    target: LOG_TARGET,
+                    reason = %Code::AwsAccessDenied,
+                    %error,
+                    hint,
+                    "cannot tag the SSM parameters"
+                );
                 return Ok(());
             }
             result => result?,
