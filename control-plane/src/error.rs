@@ -24,6 +24,10 @@ pub(crate) struct Coded {
 }
 
 impl Coded {
+    pub(crate) fn new(code: Code, message: impl Into<String>) -> Self {
+        Self { code, message: message.into(), hint: None, exit: Exit::Failed }
+    }
+
     /// Adds the operator's next step.
     pub(crate) fn hint(self, hint: impl Into<String>) -> Self {
         Self { hint: Some(hint.into()), ..self }
@@ -59,6 +63,15 @@ pub(crate) fn report(error: anyhow::Error) -> Failure {
         (Code::of(&error), Exit::Failed, None)
     };
     Failure::boxed(exit, error.into(), hint).reason(code)
+}
+
+pub(crate) fn classify_secrets(error: &SecretsError) -> Code {
+    match error {
+        SecretsError::Vault(_) => Code::SecretStoreUnavailable,
+        SecretsError::Lost(_) | SecretsError::Missing(_) => Code::SecretNotFound,
+        SecretsError::Differs(_) => Code::SecretConflict,
+        _ => Code::InvalidSecret,
+    }
 }
 
 fn classify_stack(error: &StackError) -> Code {
@@ -101,9 +114,9 @@ fn classify_aws(error: &AwsError) -> (Code, Exit, String) {
 }
 
 impl Code {
-    /// Creates an error with this code.
+    /// Short for [`Coded::new`]. It cannot be public, because `Code` is a released type.
     pub(crate) fn error(self, message: impl Into<String>) -> Coded {
-        Coded { code: self, message: message.into(), hint: None, exit: Exit::Failed }
+        Coded::new(self, message)
     }
 
     /// Returns the code of an error from [`crate::local`].
@@ -113,7 +126,7 @@ impl Code {
             .or_else(|| error.downcast_ref::<UndoError>().map(|error| Self::of_undo(error.code)))
             .or_else(|| error.downcast_ref::<BootError>().map(|error| error.source.code()))
             .or_else(|| error.downcast_ref().map(SecretReadError::code))
-            .or_else(|| error.downcast_ref().map(Self::of_secrets))
+            .or_else(|| error.downcast_ref().map(classify_secrets))
             .or_else(|| error.is::<FileError>().then_some(Self::InvalidClusterFile))
             .or_else(|| error.is::<NetworkError>().then_some(Self::LocalNetworkFailed))
             .or_else(|| error.is::<LoadError>().then_some(Self::InvalidClusterCa))
@@ -129,15 +142,6 @@ impl Code {
             UndoCode::UndoRefused => Self::UndoRefused,
             UndoCode::UndoIncomplete => Self::UndoIncomplete,
             UndoCode::GarbageCollectorPending => Self::GarbageCollectorPending,
-        }
-    }
-
-    pub(crate) fn of_secrets(error: &SecretsError) -> Self {
-        match error {
-            SecretsError::Vault(_) => Self::SecretStoreUnavailable,
-            SecretsError::Lost(_) | SecretsError::Missing(_) => Self::SecretNotFound,
-            SecretsError::Differs(_) => Self::SecretConflict,
-            _ => Self::InvalidSecret,
         }
     }
 }

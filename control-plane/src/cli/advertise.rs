@@ -4,6 +4,7 @@ mod config;
 
 use super::pool;
 use crate::code::Code;
+use crate::error::Coded;
 use crate::node::systemd;
 use camino::Utf8PathBuf;
 use clap::Args;
@@ -96,7 +97,7 @@ async fn serve(config: Config, key: &PoolKey) -> Result<(), Failure> {
             tracing::info!(target: LOG_TARGET, "withdrew all services");
         }
         () = address_lost(ip) => {
-            let error = Code::PoolListenFailed.error(format!("this machine no longer has address {ip}"));
+            let error = Coded::new(Code::PoolListenFailed, format!("this machine no longer has address {ip}"));
             return Err(super::failed(error.hint("restart the advertiser; its unit does").exit(Exit::TryAgain).into()));
         }
     }
@@ -118,7 +119,7 @@ async fn detect_address(seeds: &[Seed]) -> Result<IpAddr, Failure> {
             Err(error) => causes.push(format!("{seed}: {error}")),
         }
     }
-    let error = Code::PoolUnreachable.error(format!("cannot find a route to any seed ({})", causes.join("; ")));
+    let error = Coded::new(Code::PoolUnreachable, format!("cannot find a route to any seed ({})", causes.join("; ")));
     Err(super::failed(error.hint("check `seeds` and this machine's DNS resolver").exit(Exit::TryAgain).into()))
 }
 

@@ -4,6 +4,7 @@ use super::cluster_file::{cluster_file_failure, read_cluster_file, warn};
 use super::{e2d_settings, preview};
 use crate::cluster::{self, Cluster, ClusterFile};
 use crate::code::Code;
+use crate::error::Coded;
 use crate::node::controller::check::api_port_problem;
 use camino::{Utf8Path, Utf8PathBuf};
 use clap::{Args, Subcommand};
@@ -79,7 +80,7 @@ impl CheckArgs {
             count => format!("{count} warnings"),
         };
         if self.strict {
-            let error = Code::SuspiciousValue.error(format!("{path} has {count}"));
+            let error = Coded::new(Code::SuspiciousValue, format!("{path} has {count}"));
             return Err(super::failed(error.hint("fix the values listed above").exit(Exit::BadConfiguration).into()));
         }
         output::print(&format!("{}: valid, with {count}\n", names.join(", ")))

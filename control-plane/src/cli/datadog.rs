@@ -2,6 +2,7 @@
 
 use super::secret_store::SecretStoreLocation;
 use crate::code::Code;
+use crate::error::Coded;
 use crate::node::datadog::{self, Spec};
 use anyhow::{Context, Result};
 use control_plane_aws::{Aws, Parameters};
@@ -9,7 +10,7 @@ use e2d_pki::secret_store::{DirectorySecretStore, SecretStore};
 use e2d_terminal::exit::Failure;
 
 pub(super) fn run() -> Result<(), Failure> {
-    let context = Code::DatadogNotConfigured.error("cannot configure the Datadog agent");
+    let context = Coded::new(Code::DatadogNotConfigured, "cannot configure the Datadog agent");
     let context = context.hint("fix the cause; configure-datadog.service retries every minute");
     super::runtime()?.block_on(configure()).context(context).map_err(super::failed)
 }

@@ -3,6 +3,7 @@
 use super::{failed, pool};
 use crate::code::Code;
 use crate::daemons::node_watch;
+use crate::error::Coded;
 use crate::node::systemd;
 use crate::support::kube_client;
 use anyhow::Context;
@@ -57,7 +58,7 @@ impl DnsArgs {
         let mut terminate = signal(SignalKind::terminate()).map_err(Failure::failed)?;
         // Only to fail early on a bad kubeconfig. The Node watch creates its own client.
         if let Some(path) = &self.kubeconfig {
-            let context = Code::InvalidKubeconfig.error("cannot configure the Kubernetes API client");
+            let context = Coded::new(Code::InvalidKubeconfig, "cannot configure the Kubernetes API client");
             kube_client::connect(path).await.context(context).map_err(failed)?;
         }
 
@@ -103,7 +104,7 @@ async fn follow_services(pool: &Pool, zones: &Sender<Zones>) -> anyhow::Error {
 
 pub(super) async fn listen(address: SocketAddr) -> Result<Listener, Failure> {
     let hint = format!("check that the address is local and the port is free: `ss -tulpn sport = {}`", address.port());
-    let context = Code::DnsListenFailed.error(format!("cannot listen on {address}")).hint(hint);
+    let context = Coded::new(Code::DnsListenFailed, format!("cannot listen on {address}")).hint(hint);
     let listener = Listener::bind(address).await.context(context).map_err(failed)?;
     tracing::info!(target: LOG_TARGET, %address, "serving DNS");
     Ok(listener)

@@ -5,6 +5,7 @@ use super::preview::render_addons;
 use super::template::failure;
 use crate::cluster::{self, versions};
 use crate::code::Code;
+use crate::error::Coded;
 use camino::Utf8PathBuf;
 use clap::Args;
 use e2d_support::durable;
@@ -68,7 +69,7 @@ impl InitArgs {
                 ErrorKind::AlreadyExists => (Code::ClusterFileExists, format!("{path} already exists")),
                 _ => (Code::SystemError, format!("cannot write {path}: {error}")),
             };
-            Failure::failed_with_hint(code.error(message), "pass another path with --file").reason(code)
+            Failure::failed_with_hint(Coded::new(code, message), "pass another path with --file").reason(code)
         })?;
         let edit =
             if self.subnet_ids.is_empty() && self.allow.is_empty() { "set `subnet_ids` in it, then " } else { "" };

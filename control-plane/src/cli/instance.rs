@@ -2,8 +2,9 @@
 
 use super::failed;
 use crate::code::Code;
-use crate::daemons::routes::Failover;
+use crate::daemons::routes::{self, Failover};
 use crate::daemons::termination;
+use crate::error::Coded;
 use crate::node::controller::RouteTarget;
 use crate::node::systemd;
 use anyhow::Context;
@@ -39,8 +40,9 @@ impl RouteFailoverArgs {
         let Self { kubeconfig, region, address, service_cidr, mut targets } = self;
         targets.sort();
         let failover = async {
-            let own = targets.iter().position(|target| target.address == address);
-            let own = own.context(Code::InvalidControllerConfig.error(format!("no --route-target for {address}")))?;
+            let own = routes::index_of(&targets, address);
+            let own =
+                own.context(Coded::new(Code::InvalidControllerConfig, format!("no --route-target for {address}")))?;
             systemd::notify_ready();
             let aws = Aws::connect(Some(&region)).await;
             Box::pin(Failover { aws, cidr: service_cidr.to_string(), targets, own }.run(&kubeconfig)).await;

@@ -8,6 +8,7 @@ use super::secret_store::SecretStoreLocation;
 use crate::cluster::ClusterFile;
 use crate::cluster::machine::Machine;
 use crate::code::Code;
+use crate::error::Coded;
 use crate::node::controller::kubelet::Taint;
 use crate::node::datadog::{self, Spec};
 use crate::node::join::{self, Credential, Join, Worker};
@@ -189,5 +190,5 @@ impl JoinArgs {
 }
 
 fn invalid(code: Code, message: String, hint: &str) -> Failure {
-    Failure::with_hint(Exit::BadConfiguration, code.error(message), hint).reason(code)
+    Failure::with_hint(Exit::BadConfiguration, Coded::new(code, message), hint).reason(code)
 }

@@ -8,6 +8,7 @@ use crate::code::Code;
 use crate::deploy::api_address;
 use crate::deploy::deployed::{Admin, Deployed, Target};
 use crate::deploy::kubeconfig::{self, CA_BUNDLE, Endpoint, SERVER_NAME};
+use crate::error::Coded;
 use crate::node::controller::SharedSecrets;
 use anyhow::anyhow;
 use camino::{Utf8Path, Utf8PathBuf};
@@ -141,7 +142,9 @@ fn require_new(path: &Utf8Path) -> anyhow::Result<()> {
     }
     let message =
         format!("{path} already exists and may contain private keys; --aws writes a separate, shareable file");
-    Err(Code::KubeconfigExists.error(message).hint("choose another file with --kubeconfig, or delete this one").into())
+    Err(Coded::new(Code::KubeconfigExists, message)
+        .hint("choose another file with --kubeconfig, or delete this one")
+        .into())
 }
 
 #[cfg(test)]

@@ -11,6 +11,7 @@ use crate::deploy::maintenance::{
 use crate::deploy::operation::{Lock, Record};
 use crate::deploy::service_balancers;
 use crate::deploy::{addon_pods, replica, signing_key};
+use crate::error::Coded;
 use crate::support::progress;
 use anyhow::Result;
 use clap::Args;
@@ -196,7 +197,7 @@ fn check_node_groups(world: &World, selected: &[String]) -> Result<()> {
         [] => "add `node_groups` to the cluster file and run `control-plane up`".to_owned(),
         _ => format!("choose from {}", known.join(", ")),
     };
-    let error = Code::StackResourceMissing.error(format!("--node-group: the cluster has no node group {name:?}"));
+    let error = Coded::new(Code::StackResourceMissing, format!("--node-group: the cluster has no node group {name:?}"));
     Err(error.hint(hint).exit(Exit::BadConfiguration).into())
 }
 
@@ -277,7 +278,7 @@ impl Common {
             if deployed.stack.status.ends_with("_IN_PROGRESS") {
                 let message = format!("stack {} is {}", deployed.stack.name, deployed.stack.status);
                 let hint = "rerun the interrupted `control-plane up` or `down` first";
-                return Err(Code::OperationInProgress.error(message).hint(hint).into());
+                return Err(Coded::new(Code::OperationInProgress, message).hint(hint).into());
             }
             task.run(&Clients::new(&deployed).await?, lock, self.timeout).await?;
             Ok(lock.record())

@@ -1,7 +1,7 @@
 //! Parses and opens a secret store location: a directory or `ssm:/PATH`.
 
 use crate::code::Code;
-use crate::node::controller::{CONFIG_DIR, SecretReadError, SharedSecrets};
+use crate::node::controller::{CONFIG_DIR, SecretReadError, SharedSecrets, add_pool_key};
 use crate::support::pool_key;
 use camino::{Utf8Path, Utf8PathBuf};
 use control_plane_aws::Parameters;
@@ -60,7 +60,7 @@ impl SecretStoreLocation {
         let installed = fs_err::read_to_string(path).ok().map(Zeroizing::new);
         let installed = installed.filter(|key| PoolKey::parse(key.as_bytes()).is_ok());
         let effect = if installed.is_some() { "keeping the installed key" } else { "service DNS is off on this node" };
-        if let Err(error) = secrets.add_pool_key(&*self.open().await, installed).await {
+        if let Err(error) = add_pool_key(&mut secrets, &*self.open().await, installed).await {
             let error = anyhow::Error::from(error);
             let next = format!("fix {} in the secret store and rerun `control-plane boot`", pool_key::NAME);
             output::note(&format!("warning: {}: {error:#}; {effect}; {next}", Code::InvalidPoolKey));

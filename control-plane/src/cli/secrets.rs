@@ -2,8 +2,8 @@
 
 use super::cluster_file::{read_cluster_file, select_cluster};
 use super::secret_store::SecretStoreLocation;
-use crate::code::Code;
 use crate::deploy::replica;
+use crate::error::classify_secrets;
 use crate::support::pool_key;
 use camino::Utf8PathBuf;
 use clap::Args;
@@ -107,7 +107,7 @@ impl SecretsArgs {
 }
 
 fn failed(error: SecretsError) -> Failure {
-    let code = Code::of_secrets(&error);
+    let code = classify_secrets(&error);
     let hint = match error {
         SecretsError::Differs(_) => "nothing was copied; if the source is current, overwrite with --replace",
         SecretsError::Lost(_) => "restore it with `e2d pki restore`",

@@ -5,6 +5,7 @@ use super::failed;
 use crate::cluster::{Cluster, ClusterFile};
 use crate::code::Code;
 use crate::deploy::deployed::Target;
+use crate::error::Coded;
 use crate::support::progress;
 use camino::Utf8PathBuf;
 use clap::Args;
@@ -104,7 +105,7 @@ impl Confirm {
         if self.yes || (io::stdin().is_terminal() && prompt(question)?) {
             return Ok(());
         }
-        let error = Code::ConfirmationRequired.error(format!("not confirmed: {question}"));
+        let error = Coded::new(Code::ConfirmationRequired, format!("not confirmed: {question}"));
         Err(error.hint("answer `yes` on a terminal, or pass --yes").exit(Exit::Usage).into())
     }
 }

@@ -1,6 +1,7 @@
 //! `control-plane token`: creates bootstrap tokens.
 
 use crate::code::Code;
+use crate::error::Coded;
 use crate::node::token::Token;
 use crate::support::kube_client;
 use anyhow::Context;
@@ -52,12 +53,13 @@ impl CreateArgs {
     async fn create(self) -> anyhow::Result<Token> {
         let kubeconfig = self.kubeconfig.map_or_else(Kubeconfig::read, Kubeconfig::read_from);
         let client = kube_client::from_kubeconfig(kubeconfig, self.context).await;
-        let client = client.context(Code::InvalidKubeconfig.error("cannot load the kubeconfig; check --kubeconfig"))?;
+        let client =
+            client.context(Coded::new(Code::InvalidKubeconfig, "cannot load the kubeconfig; check --kubeconfig"))?;
         let token = Token::generate().context("the random number generator failed")?;
         let (name, expiration) = (token.secret_name(), Timestamp::now().checked_add(self.ttl)?);
         let secrets = Api::namespaced(client, "kube-system");
         let created = secrets.create(&PostParams::default(), &token.secret(expiration)).await;
-        created.context(Code::ApiRequestFailed.error(format!("cannot create Secret kube-system/{name}")))?;
+        created.context(Coded::new(Code::ApiRequestFailed, format!("cannot create Secret kube-system/{name}")))?;
         output::note(&format!(
             "expires at {expiration:.0}; revoke it with `kubectl -n kube-system delete secret {name}`"
         ));

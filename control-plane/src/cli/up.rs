@@ -8,7 +8,7 @@ use crate::deploy::deployed::{Admin, Deployed, Target};
 use crate::deploy::discovery;
 use crate::deploy::operation::{Activity, Lock};
 use crate::deploy::up::{self, Options, Request};
-use crate::error::Reported;
+use crate::error::{Coded, Reported};
 use crate::support::progress;
 use anyhow::Result;
 use camino::{Utf8Path, Utf8PathBuf};
@@ -115,7 +115,7 @@ fn replica_names(path: &Utf8Path, name: &str) -> Result<Names> {
     let file = read_cluster_file(path).map_err(Reported)?;
     let (name, cluster) = select_cluster(path, &file, (file.clusters.len() > 1).then_some(name)).map_err(Reported)?;
     let replica = cluster.backup_replica.as_ref().ok_or_else(|| {
-        let error = Code::RestoreSourceRefused.error(format!("cluster {name} in {path} has no `backup_replica`"));
+        let error = Coded::new(Code::RestoreSourceRefused, format!("cluster {name} in {path} has no `backup_replica`"));
         error.hint("pass the unchanged cluster file of the lost cluster").exit(Exit::BadConfiguration)
     })?;
     Ok(file.names(cluster)?.replica(&replica.region))

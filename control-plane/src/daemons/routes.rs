@@ -14,6 +14,7 @@ use camino::Utf8Path;
 use control_plane_aws::{Aws, AwsError, Route};
 use plan::{Hop, Liveness, Table};
 use std::collections::BTreeMap;
+use std::net::IpAddr;
 use std::time::{Duration, Instant};
 use tokio::sync::watch;
 
@@ -32,6 +33,11 @@ pub(crate) struct Failover {
     pub(crate) targets: Vec<RouteTarget>,
     /// This controller's index in `targets`.
     pub(crate) own: usize,
+}
+
+/// Returns the index of the controller that has `address`.
+pub(crate) fn index_of(targets: &[RouteTarget], address: IpAddr) -> Option<usize> {
+    targets.iter().position(|target| target.address == address)
 }
 
 impl Failover {

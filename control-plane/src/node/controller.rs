@@ -24,6 +24,7 @@ pub use crate::node::tree::CONFIG_DIR;
 pub use aws::AwsResources;
 pub(crate) use aws::SERVING_FILE;
 pub(crate) use route_target::RouteTarget;
+pub(crate) use secrets::add_pool_key;
 pub use secrets::{SecretReadError, SharedSecrets};
 
 use crate::cluster::Cluster;

@@ -41,7 +41,7 @@ pub(crate) async fn copy_with_secrets(
 mod tests {
     use super::*;
     use crate::code::Code;
-    use crate::node::controller::SharedSecrets;
+    use crate::node::controller::{SharedSecrets, add_pool_key};
     use e2d_pki::secret_store::DirectorySecretStore;
     use tempfile::TempDir;
 
@@ -73,7 +73,7 @@ mod tests {
         assert!(matches!(copy_with_secrets(&from, &to, false).await, Err(SecretsError::Differs(_))));
         assert_eq!(copy_with_secrets(&from, &to, true).await.unwrap(), [(NAME.to_owned(), false)]);
         let mut secrets = SharedSecrets::read(&to).await.unwrap();
-        secrets.add_pool_key(&to, None).await.unwrap();
+        add_pool_key(&mut secrets, &to, None).await.unwrap();
         assert_eq!(secrets.pool_key(), rotated);
     }
 
@@ -83,9 +83,9 @@ mod tests {
         store.create(NAME, b"typo", true).await.unwrap();
         let mut secrets = SharedSecrets::read(&store).await.unwrap();
         let (default, installed) = (secrets.pool_key(), PoolKey::derive("installed"));
-        assert_eq!(secrets.add_pool_key(&store, None).await.unwrap_err().code(), Code::InvalidPoolKey);
+        assert_eq!(add_pool_key(&mut secrets, &store, None).await.unwrap_err().code(), Code::InvalidPoolKey);
         assert_ne!(secrets.pool_key(), default);
-        secrets.add_pool_key(&store, Some(installed.clone())).await.unwrap_err();
+        add_pool_key(&mut secrets, &store, Some(installed.clone())).await.unwrap_err();
         assert_eq!(secrets.pool_key(), installed);
     }
 }

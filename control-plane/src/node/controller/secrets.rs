@@ -60,27 +60,6 @@ impl SharedSecrets {
         Ok(shared)
     }
 
-    /// Adds the service pool's optional key, which only `boot` needs.
-    ///
-    /// After an error the secrets are still usable. They have the `installed` key, or else one that no advertiser has,
-    /// because the default key may have been revoked.
-    pub(crate) async fn add_pool_key(
-        &mut self,
-        store: &dyn SecretStore,
-        installed: Option<Zeroizing<String>>,
-    ) -> Result<(), SecretReadError> {
-        let isolated = || PoolKey::derive(&Zeroizing::new(["isolated:", &self.get(GOSSIP_KEY)].concat()));
-        let fallback = installed.unwrap_or_else(isolated);
-        self.0.insert(pool_key::NAME.into(), fallback);
-        let Some(key) = store.read(pool_key::NAME).await? else {
-            self.0.remove(pool_key::NAME);
-            return Ok(());
-        };
-        PoolKey::parse(&key)?;
-        self.0.insert(pool_key::NAME.into(), Zeroizing::new(String::from_utf8_lossy(&key).into_owned()));
-        Ok(())
-    }
-
     /// Returns the service pool's key: the stored one, or else the default.
     pub(crate) fn pool_key(&self) -> Zeroizing<String> {
         self.0.get(pool_key::NAME).cloned().unwrap_or_else(|| PoolKey::derive(&self.get(GOSSIP_KEY)))
@@ -95,6 +74,27 @@ impl SharedSecrets {
     pub(crate) fn get(&self, name: &str) -> Zeroizing<String> {
         self.0.get(name).cloned().unwrap_or_default()
     }
+}
+
+/// Adds the service pool's optional key, which only `boot` needs.
+///
+/// After an error the secrets are still usable. They have the `installed` key, or else one that no advertiser has,
+/// because the default key may have been revoked.
+pub(crate) async fn add_pool_key(
+    secrets: &mut SharedSecrets,
+    store: &dyn SecretStore,
+    installed: Option<Zeroizing<String>>,
+) -> Result<(), SecretReadError> {
+    let isolated = || PoolKey::derive(&Zeroizing::new(["isolated:", &secrets.get(GOSSIP_KEY)].concat()));
+    let fallback = installed.unwrap_or_else(isolated);
+    secrets.0.insert(pool_key::NAME.into(), fallback);
+    let Some(key) = store.read(pool_key::NAME).await? else {
+        secrets.0.remove(pool_key::NAME);
+        return Ok(());
+    };
+    PoolKey::parse(&key)?;
+    secrets.0.insert(pool_key::NAME.into(), Zeroizing::new(String::from_utf8_lossy(&key).into_owned()));
+    Ok(())
 }
 
 /// Shows only the number of secrets.
