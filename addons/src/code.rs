@@ -1,6 +1,6 @@
 //! Stable reason codes for add-on failures.
 //!
-//! `control-plane/src/codes.toml` has the meaning of each code, and what to do about it.
+//! `control-plane/runtime/src/codes.toml` has the meaning of each code, and what to do about it.
 
 use std::fmt;
 

@@ -1,18 +1,22 @@
-//! A development control plane on one machine: the real components, configured by [`crate::node::boot`] in one directory per
-//! controller.
-//!
-//! The [`supervisor`] process stands in for systemd and the cloud. [`commands`] talk to it through files in the state
-//! directory ([`state_dir`]), so no request is lost if either side exits. Three controllers run in network namespaces; a
-//! single one uses the host's address and does not need root.
+//! A development control plane on one machine.
 
-pub mod commands;
-mod crash;
-mod machine;
-mod proxy;
-pub(crate) mod session;
-pub mod state_dir;
-pub mod supervisor;
-mod unit;
+/// Starts, stops and deletes the control plane.
+pub mod commands {
+    pub use control_plane_runtime::local::commands::{delete, down, is_running, kill, pause, up, write_kubeconfig};
+}
+
+/// The files through which commands and the supervisor communicate.
+pub mod state_dir {
+    pub use control_plane_runtime::local::state_dir::{
+        ClusterStatus, ComponentStatus, ControllerStatus, DESIRED_STATE_FILE, DesiredState, OPTIONS_FILE, Options,
+        STATUS_FILE, StateDir,
+    };
+}
+
+/// The process that stands in for systemd and the cloud.
+pub mod supervisor {
+    pub use control_plane_runtime::local::supervisor::run;
+}
 
 #[doc(hidden)]
 pub use crate::compat::{tend, verbs};

@@ -72,9 +72,9 @@ mod tests {
         let expected = [
             "e2d/code.rs: Held has no row in e2d/runtime/src/codes.toml",
             "e2d/runtime/src/codes.toml: Removed is not a reason code",
-            "control-plane/src/codes.toml: Held has two rows",
+            "control-plane/runtime/src/codes.toml: Held has two rows",
             "b/code.rs: found no variants of `enum Code`",
-            "control-plane/src/codes.toml: Held is not a reason code",
+            "control-plane/runtime/src/codes.toml: Held is not a reason code",
             "docs/troubleshooting.md: out of date: run `cargo xtask fix`",
         ];
         assert_eq!(findings, expected);

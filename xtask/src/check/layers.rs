@@ -1,8 +1,9 @@
 //! Checks the dependency direction between crates.
 //!
-//! `core` and `support` ← libraries ← binaries ← tests. Libraries don't depend on each other, except that the AWS
-//! crates implement traits of `backup` and `pki` and share `aws-http`, and `services` builds on `gossip`. Shipped
-//! crates may use the test kit only as a dev-dependency. `xtask` is independent.
+//! `core` and `support` ← libraries ← internal crates ← binaries ← tests. Libraries don't depend on each other,
+//! except that the AWS crates implement traits of `backup` and `pki` and share `aws-http`, and `services` builds on
+//! `gossip`. A binary's internal crates are `X/runtime`, and `X/cli` above it. Shipped crates may use the test kit only
+//! as a dev-dependency. `xtask` is independent.
 
 use super::Finding;
 use crate::workspace::{Package, Workspace};
@@ -12,6 +13,7 @@ use camino::Utf8Path;
 enum Layer {
     Core,
     Library,
+    Internal,
     Binary,
     Test,
     Xtask,
@@ -39,6 +41,7 @@ fn layer(dir: &str) -> Option<Layer> {
         | "control-plane/stack"
         | "control-plane/undo"
         | "control-plane/netns" => Layer::Library,
+        "control-plane/cli" | "control-plane/runtime" => Layer::Internal,
         "e2d/daemon" | "control-plane" => Layer::Binary,
         "xtask" => Layer::Xtask,
         _ if dir == "e2d/fuzz" || dir.starts_with("tests/") => Layer::Test,
@@ -51,7 +54,11 @@ fn check_dependency(from: &str, to: &str, dev: bool) -> Result<(), String> {
     let known = |dir| layer(dir).ok_or_else(|| format!("{dir} has no layer: add it to xtask/src/check/layers.rs"));
     let allowed = match (known(from)?, known(to)?) {
         (_, Layer::Xtask) | (Layer::Xtask, _) => false,
-        (Layer::Test, _) | (Layer::Library | Layer::Binary, Layer::Core) | (Layer::Binary, Layer::Library) => true,
+        (Layer::Test, _)
+        | (Layer::Library | Layer::Internal | Layer::Binary, Layer::Core)
+        | (Layer::Internal | Layer::Binary, Layer::Library) => true,
+        (Layer::Binary, Layer::Internal) => product(from) == product(to),
+        (Layer::Internal, Layer::Internal) => product(from) == product(to) && to.ends_with("/runtime"),
         (Layer::Library, Layer::Library) => {
             matches!(
                 (from, to),
@@ -66,9 +73,14 @@ fn check_dependency(from: &str, to: &str, dev: bool) -> Result<(), String> {
             )
         }
         (_, Layer::Test) => dev && to == "tests/testkit",
-        (Layer::Core, _) | (_, Layer::Binary) => false,
+        (Layer::Core, _) | (_, Layer::Binary) | (Layer::Library, Layer::Internal) => false,
     };
     if allowed { Ok(()) } else { Err(format!("{from} must not depend on {to}")) }
+}
+
+/// Returns the top-level directory, which a binary shares with its internal crates.
+fn product(dir: &str) -> &str {
+    dir.split_once('/').map_or(dir, |(top, _)| top)
 }
 
 pub(super) fn check(workspace: &Workspace) -> Vec<Finding> {
@@ -105,6 +117,9 @@ mod tests {
             ("e2d/aws", "e2d/backup"),
             ("e2d/daemon", "e2d/gossip"),
             ("control-plane", "pki"),
+            ("control-plane", "control-plane/cli"),
+            ("control-plane/cli", "control-plane/runtime"),
+            ("control-plane/runtime", "control-plane/stack"),
             ("tests/sim", "e2d/daemon"),
             ("tests/sim", "tests/testkit"),
         ];
@@ -117,6 +132,10 @@ mod tests {
             ("e2d/backup", "e2d/aws"),
             ("pki", "e2d/daemon"),
             ("e2d/daemon", "control-plane"),
+            ("e2d/daemon", "control-plane/runtime"),
+            ("control-plane/cli", "control-plane"),
+            ("control-plane/runtime", "control-plane/cli"),
+            ("control-plane/stack", "control-plane/runtime"),
             ("e2d/daemon", "tests/testkit"),
             ("tests/sim", "xtask"),
             ("xtask", "e2d/core"),

@@ -5,7 +5,7 @@ use serde::Deserialize;
 
 pub(crate) const PAGE: &str = "docs/troubleshooting.md";
 /// The tables of e2d and of control-plane, in the order of the page.
-pub(crate) const TABLES: [&str; 2] = ["e2d/runtime/src/codes.toml", "control-plane/src/codes.toml"];
+pub(crate) const TABLES: [&str; 2] = ["e2d/runtime/src/codes.toml", "control-plane/runtime/src/codes.toml"];
 const HEADING: &str = "\n## Reason codes\n";
 
 /// The fields of a `codes.toml` that the page shows.
