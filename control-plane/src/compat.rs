@@ -1,5 +1,8 @@
 //! Released paths and signatures of items that have since moved or changed. Nothing in this crate uses them.
 
+use crate::cli::Cli;
+use e2d_terminal::exit::Failure;
+
 /// Former name of [`crate::node::restart`].
 pub mod turn {
     pub use crate::node::restart::RestartTimeoutError as NotYet;
@@ -53,4 +56,11 @@ pub mod restart {
 pub mod tree {
     pub use crate::node::tree::CONFIG_DIR as FOLDER;
     pub use crate::node::tree::*;
+}
+
+#[doc(hidden)]
+impl Cli {
+    pub fn carry_out(self) -> Result<(), Failure> {
+        self.execute()
+    }
 }

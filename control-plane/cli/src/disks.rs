@@ -8,7 +8,7 @@ use e2d_terminal::exit::Failure;
 use e2d_terminal::output::{self, Format};
 
 #[derive(Debug, Subcommand)]
-pub(super) enum DisksCommand {
+pub enum DisksCommand {
     /// List the released disks with their size and age
     List(ListArgs),
     /// Delete the disks that were released before the backup history starts
@@ -18,7 +18,7 @@ pub(super) enum DisksCommand {
 #[derive(Debug, Args)]
 #[command(after_help = "A disk is released when its claim is deleted. AWS charges for it until it is deleted too.\n\n\
     Examples:\n  control-plane disks list\n  control-plane disks list --output json")]
-pub(super) struct ListArgs {
+pub struct ListArgs {
     #[command(flatten)]
     target: TargetArgs,
     #[arg(output_flag())]
@@ -30,7 +30,7 @@ pub(super) struct ListArgs {
 #[command(after_help = "Deletes only this cluster's unused disks of the StorageClass ebs-retain, and their \
     PersistentVolumes. No backup has their data. Safe to interrupt and run again.\n\n\
     Examples:\n  control-plane disks prune\n  control-plane disks prune --yes")]
-pub(super) struct PruneArgs {
+pub struct PruneArgs {
     /// Delete no other disks than these, as the preview suggests
     #[arg(value_name = "DISK")]
     disks: Vec<String>,

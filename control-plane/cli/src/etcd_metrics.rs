@@ -10,7 +10,7 @@ use std::net::SocketAddr;
 use tokio::net::TcpListener;
 
 #[derive(Debug, Args)]
-pub(super) struct EtcdMetricsArgs {
+pub struct EtcdMetricsArgs {
     /// Address to serve the metrics on
     #[arg(long, value_name = "IP:PORT")]
     listen: SocketAddr,

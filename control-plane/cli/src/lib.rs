@@ -32,7 +32,6 @@ mod node_controller;
 mod outputs;
 mod pool;
 mod preview;
-mod root;
 mod secret_store;
 mod secrets;
 mod site;
@@ -46,18 +45,51 @@ mod up;
 mod verify;
 mod watchdog;
 
-pub use root::{command, execute};
+// The released `Verb` holds these types, so their public fields and methods are released too.
+pub use self::addons::AddonsArgs;
+pub use advertise::AdvertiseArgs;
+pub use backups::{RestoreArgs, SnapshotArgs};
+pub use boot::BootArgs;
+pub use config::ConfigArgs;
+pub use dns::DnsArgs;
+pub use doctor::DoctorArgs;
+pub use down::DownArgs;
+pub use generate::Generate;
+pub use history::{BrowseArgs, HistoryArgs};
+pub use host_dns::HostDnsArgs;
+pub use init::InitArgs;
+pub use installer::InstallerArgs;
+pub use instance::RouteFailoverArgs;
+pub use join::JoinArgs;
+pub use kubeconfig::KubeconfigArgs;
+pub use local::LocalArgs;
+pub use maintenance::{PauseArgs, ResumeArgs, RollArgs};
+pub use node_controller::NodeControllerArgs;
+pub use outputs::OutputsArgs;
+pub use preview::PreviewArgs;
+pub use secrets::SecretsArgs;
+pub use status::StatusArgs;
+pub use template::TemplateArgs;
+pub use token::TokenCommand;
+pub use undo::UndoArgs;
+pub use up::UpArgs;
+pub use watchdog::Watchdog;
 
-use clap::{Arg, Parser, Subcommand};
+use clap::{Arg, CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use control_plane_runtime::code::Code;
 use control_plane_runtime::error::Reported;
-use e2d_terminal::conventions::Flags as _;
+use disks::DisksCommand;
+use e2d_terminal::conventions::{Flags as _, Layout as _};
 use e2d_terminal::exit::Failure;
+use e2d_terminal::habits::explain;
 use e2d_terminal::output::Format;
 use e2d_terminal::version;
+use etcd_metrics::EtcdMetricsArgs;
+use habits::HABITS;
 use site::SiteCommand as _;
 use source::SourceCommand as _;
 use std::ffi::OsString;
+use verify::VerifyArgs;
 
 /// The sections of `--help`.
 const GROUPS: &[(&str, &[&str])] = &[
@@ -70,85 +102,84 @@ const GROUPS: &[(&str, &[&str])] = &[
     ("Daemons", &["advertise", "dns", "node-controller"]),
 ];
 
-const VERBOSE_HELP: &str = "Print every event, object and wait on its own line";
+pub const VERBOSE_HELP: &str = "Print every event, object and wait on its own line";
 
 /// Set up and run a Kubernetes control plane on e2d.
 #[derive(Debug, Parser)]
 #[command(name = "control-plane", version = version::text(), propagate_version = false, max_term_width = 100)]
-// This type cannot gain a field, so the commands that condense their progress read the flag themselves.
+// The commands that condense their progress read the flag themselves, so that it also works through the released `Cli`.
 #[command(arg = Arg::new("verbose").verbose_flag().help(VERBOSE_HELP))]
-pub struct Cli {
-    /// The command to run.
+struct Cli {
     #[command(subcommand)]
-    pub verb: Verb,
+    verb: Verb,
 }
 
 /// The top-level commands.
 #[derive(Debug, Subcommand)]
 pub enum Verb {
     /// Write a starter cluster file for AWS
-    Init(init::InitArgs),
+    Init(InitArgs),
     /// Print a cluster's CloudFormation template without contacting AWS
-    Template(template::TemplateArgs),
+    Template(TemplateArgs),
     /// Show what `up` would change in AWS
-    Plan(preview::PreviewArgs),
+    Plan(PreviewArgs),
     /// Create or update a cluster on AWS, install its add-ons and write its kubeconfigs
-    Up(up::UpArgs),
+    Up(UpArgs),
     /// Print a deployed cluster's endpoint, roles and resource IDs
-    Outputs(outputs::OutputsArgs),
+    Outputs(OutputsArgs),
     /// Delete a cluster on AWS, keeping its backups
-    Down(down::DownArgs),
+    Down(DownArgs),
     /// Show the health of a cluster on AWS
-    Status(status::StatusArgs),
+    Status(StatusArgs),
     /// Check a cluster's AWS resources, backups, DNS, routes and add-ons
-    Doctor(doctor::DoctorArgs),
+    Doctor(DoctorArgs),
     /// Replace outdated controllers and then workers
-    Roll(maintenance::RollArgs),
+    Roll(RollArgs),
     /// Save a final snapshot and scale controllers and workers to zero
-    Pause(maintenance::PauseArgs),
+    Pause(PauseArgs),
     /// Start a paused cluster and restore the sizes of its node groups
-    Resume(maintenance::ResumeArgs),
+    Resume(ResumeArgs),
     /// Save an etcd snapshot, or list the snapshots
-    Snapshot(backups::SnapshotArgs),
+    Snapshot(SnapshotArgs),
     /// Restore a cluster to an earlier time
-    Restore(backups::RestoreArgs),
+    Restore(RestoreArgs),
     /// Show when Kubernetes objects were created, changed and deleted
-    History(history::HistoryArgs),
+    History(HistoryArgs),
     /// Serve a past state of the cluster to kubectl, read-only
-    Browse(history::BrowseArgs),
+    Browse(BrowseArgs),
     /// Undo deletions and edits of objects, while the cluster runs
-    Undo(undo::UndoArgs),
+    Undo(UndoArgs),
     /// Validate, print or convert a cluster file
-    Config(config::ConfigArgs),
+    Config(ConfigArgs),
     /// Generate or copy a cluster's CAs and shared keys
-    Secrets(secrets::SecretsArgs),
+    Secrets(SecretsArgs),
     /// Write a kubeconfig with an admin certificate or AWS IAM authentication
-    Kubeconfig(kubeconfig::KubeconfigArgs),
+    Kubeconfig(KubeconfigArgs),
     /// Write an install script that prepares a machine image or a worker
-    Installer(installer::InstallerArgs),
+    Installer(InstallerArgs),
     /// Configure this machine as a control plane node and start its components
-    Boot(boot::BootArgs),
+    Boot(BootArgs),
     /// Configure this machine as a worker and join it to a cluster
-    Join(join::JoinArgs),
+    Join(JoinArgs),
     /// Create bootstrap tokens for joining workers
     #[command(subcommand)]
-    Token(token::TokenCommand),
+    Token(TokenCommand),
     /// Approve kubelet CSRs and delete the Nodes of terminated instances
-    NodeController(node_controller::NodeControllerArgs),
+    NodeController(NodeControllerArgs),
     /// Serve DNS records for Nodes and advertised services
-    Dns(dns::DnsArgs),
+    Dns(DnsArgs),
     /// Install and manage cluster add-ons such as DNS, the CNI and ingress
-    Addons(addons::AddonsArgs),
+    Addons(AddonsArgs),
     /// Publish this machine's healthy services in the cluster's DNS
-    Advertise(advertise::AdvertiseArgs),
+    Advertise(AdvertiseArgs),
     /// Run a development control plane on this machine
-    Local(local::LocalArgs),
+    Local(LocalArgs),
     /// Restart components after etcd outages and restores; run by systemd
     #[command(subcommand, hide = true)]
-    Watchdog(watchdog::Watchdog),
+    Watchdog(Watchdog),
     /// Keep the VPC routes of the Service CIDR on healthy controllers; run by systemd
     #[command(hide = true)]
-    RouteFailover(instance::RouteFailoverArgs),
+    RouteFailover(RouteFailoverArgs),
     /// Stop the API server before etcd when the instance is terminated; run by systemd
     #[command(hide = true)]
     DrainOnTermination,
@@ -157,7 +188,7 @@ pub enum Verb {
     Datadog,
     /// Relay this host's queries for cluster domains to cluster DNS; run by systemd
     #[command(hide = true)]
-    HostDns(host_dns::HostDnsArgs),
+    HostDns(HostDnsArgs),
     /// Print a shell completion script
     #[command(after_help = "Example:\n  control-plane completions bash > /etc/bash_completion.d/control-plane")]
     Completions {
@@ -172,70 +203,87 @@ pub enum Verb {
     },
     /// Generate man pages and reference documentation
     #[command(subcommand, hide = true)]
-    Generate(generate::Generate),
+    Generate(Generate),
+    /// List or delete the EBS volumes of deleted claims
+    #[command(subcommand)]
+    Disks(DisksCommand),
+    /// Relay the metrics of etcd and e2d to the network; run by systemd
+    #[command(hide = true)]
+    EtcdMetrics(EtcdMetricsArgs),
+    /// Try networking, storage, IAM roles and undo with temporary workloads
+    Verify(Box<VerifyArgs>),
 }
 
-/// Parses the command line, including the binary's name. Unlike [`execute`], it rejects commands that [`Verb`] lacks.
-pub fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<Cli, Failure> {
-    Cli::try_parse_from(arguments).map_err(Failure::Usage)
+/// Returns the definition behind parsing, help, completions, man pages and the reference.
+#[must_use]
+pub fn command() -> clap::Command {
+    Cli::command().grouped(GROUPS)
 }
 
-impl Cli {
-    #[doc(hidden)]
-    pub fn carry_out(self) -> Result<(), Failure> {
-        self.execute()
-    }
+/// Parses and runs any command line, including the binary's name.
+pub fn execute(arguments: impl IntoIterator<Item = OsString>) -> Result<(), Failure> {
+    let arguments: Vec<OsString> = arguments.into_iter().collect();
+    let parsed = command().try_get_matches_from(&arguments);
+    let matches = parsed.map_err(|error| Failure::Usage(explain(error, command(), &arguments, HABITS)))?;
 
+    Cli::from_arg_matches(&matches).map_err(Failure::Usage)?.verb.execute()
+}
+
+impl Verb {
     /// Runs the command.
     pub fn execute(self) -> Result<(), Failure> {
-        match self.verb {
-            Verb::NodeController(_)
-            | Verb::Dns(_)
-            | Verb::HostDns(_)
-            | Verb::Advertise(_)
-            | Verb::Watchdog(_)
-            | Verb::RouteFailover(_)
-            | Verb::DrainOnTermination => logging::start_for_daemon(),
+        match self {
+            Self::NodeController(_)
+            | Self::Dns(_)
+            | Self::HostDns(_)
+            | Self::Advertise(_)
+            | Self::Watchdog(_)
+            | Self::RouteFailover(_)
+            | Self::EtcdMetrics(_)
+            | Self::DrainOnTermination => logging::start_for_daemon(),
             _ => logging::start_for_command(),
         }
 
-        let outcome = match self.verb {
-            Verb::Init(args) => args.run(),
-            Verb::Template(args) => args.run(),
-            Verb::Status(args) => args.run(),
-            Verb::Doctor(args) => args.run(),
-            Verb::Roll(args) => args.run(),
-            Verb::Pause(args) => args.run(),
-            Verb::Resume(args) => args.run(),
-            Verb::Snapshot(args) => args.run(),
-            Verb::Restore(args) => args.run(),
-            Verb::History(args) => args.execute(),
-            Verb::Browse(args) => args.run(),
-            Verb::Undo(args) => args.execute(),
-            Verb::Plan(args) => args.run(),
-            Verb::Up(args) => args.run(),
-            Verb::Outputs(args) => args.run(),
-            Verb::Down(args) => args.run(),
-            Verb::Config(args) => args.execute(),
-            Verb::Secrets(args) => args.execute(),
-            Verb::Kubeconfig(args) => args.execute(),
-            Verb::Boot(args) => args.execute(),
-            Verb::Join(args) => args.run(),
-            Verb::Token(command) => command.run(),
-            Verb::NodeController(args) => args.run(),
-            Verb::Dns(args) => args.run(),
-            Verb::HostDns(args) => args.run(),
-            Verb::Addons(args) => args.execute(),
-            Verb::Advertise(args) => args.run(),
-            Verb::Local(args) => args.execute(),
-            Verb::Watchdog(command) => command.run(),
-            Verb::Installer(args) => args.run(),
-            Verb::RouteFailover(args) => args.run(),
-            Verb::DrainOnTermination => instance::drain_on_termination(),
-            Verb::Datadog => datadog::run(),
-            Verb::Completions { shell } => generate::completions(shell),
-            Verb::Version { output } => version::print("control-plane", output),
-            Verb::Generate(what) => what.execute(),
+        let outcome = match self {
+            Self::Init(args) => args.run(),
+            Self::Template(args) => args.run(),
+            Self::Status(args) => args.run(),
+            Self::Doctor(args) => args.run(),
+            Self::Roll(args) => args.run(),
+            Self::Pause(args) => args.run(),
+            Self::Resume(args) => args.run(),
+            Self::Snapshot(args) => args.run(),
+            Self::Restore(args) => args.run(),
+            Self::History(args) => args.execute(),
+            Self::Browse(args) => args.run(),
+            Self::Undo(args) => args.execute(),
+            Self::Plan(args) => args.run(),
+            Self::Up(args) => args.run(),
+            Self::Outputs(args) => args.run(),
+            Self::Down(args) => args.run(),
+            Self::Config(args) => args.execute(),
+            Self::Secrets(args) => args.execute(),
+            Self::Kubeconfig(args) => args.execute(),
+            Self::Boot(args) => args.execute(),
+            Self::Join(args) => args.run(),
+            Self::Token(command) => command.run(),
+            Self::NodeController(args) => args.run(),
+            Self::Dns(args) => args.run(),
+            Self::HostDns(args) => args.run(),
+            Self::Addons(args) => args.execute(),
+            Self::Advertise(args) => args.run(),
+            Self::Local(args) => args.execute(),
+            Self::Watchdog(command) => command.run(),
+            Self::Installer(args) => args.run(),
+            Self::RouteFailover(args) => args.run(),
+            Self::DrainOnTermination => instance::drain_on_termination(),
+            Self::Datadog => datadog::run(),
+            Self::Completions { shell } => generate::completions(shell),
+            Self::Version { output } => version::print("control-plane", output),
+            Self::Generate(what) => what.execute(),
+            Self::Disks(command) => command.run(),
+            Self::EtcdMetrics(args) => args.run(),
+            Self::Verify(args) => args.run(),
         };
         // Only a fallback: a failure that already has a reason code keeps it.
         outcome.map_err(|failure| failure.reason(Code::SystemError))

@@ -17,7 +17,7 @@ use std::time::Duration;
     balancer. Removes them afterwards, along with what a killed run left. Exits with 1 if a check fails.\n\n\
     Examples:\n  control-plane verify\n  control-plane verify --only dns,egress --output json"
 )]
-pub(super) struct VerifyArgs {
+pub struct VerifyArgs {
     #[command(flatten)]
     target: TargetArgs,
     /// Run only these checks

@@ -1,4 +1,4 @@
-//! Snapshot of every command's help, and the aliases that it hides.
+//! Snapshot of every command's help, the aliases that it hides, and the released `Cli`.
 
 use clap::{Command, Parser as _};
 use control_plane::cli::{self, Cli};
@@ -35,4 +35,22 @@ fn released_spellings_parse_like_the_current_ones() {
         assert_eq!(released, parse(&format!("{command} -v")));
         assert_eq!(released, parse(&format!("-v {command}")));
     }
+}
+
+#[test]
+fn parse_rejects_the_commands_that_the_released_verb_lacks() {
+    for line in ["control-plane disks list", "control-plane verify"] {
+        assert!(cli::command().try_get_matches_from(line.split(' ')).is_ok(), "{line}");
+        assert!(cli::parse(line.split(' ').map(Into::into)).is_err(), "{line}");
+    }
+}
+
+#[test]
+fn a_parsed_command_runs() {
+    let directory = tempfile::tempdir().unwrap();
+    let arguments = ["control-plane", "generate", "man", "--dir", directory.path().to_str().unwrap()];
+
+    cli::parse(arguments.map(Into::into)).unwrap().execute().unwrap();
+
+    assert!(directory.path().join("control-plane-disks.1").exists());
 }
