@@ -1,7 +1,11 @@
 //! Released paths and signatures of items that have since moved or changed. Nothing in this crate uses them.
 
 use crate::cli::Cli;
+use crate::node::boot::{Boot, BootError, Change, Step};
+use crate::node::controller::Controller;
+use crate::node::registration::{Registrar, RegistrationError};
 use e2d_terminal::exit::Failure;
+use jiff::Timestamp;
 
 /// Former name of [`crate::node::restart`].
 pub mod turn {
@@ -24,6 +28,34 @@ pub mod verbs {
 }
 
 pub use crate::node::tree::diff as plan;
+
+impl Boot<'_> {
+    /// Like [`Boot::preview`], with the changes as text.
+    pub async fn plan(&self, step: Step, now: Timestamp) -> Result<Vec<String>, BootError> {
+        Ok(describe(&self.preview(step, now).await?))
+    }
+
+    /// Like [`Boot::run`], with the changes as text.
+    pub async fn apply(&self, step: Step, now: Timestamp) -> Result<Vec<String>, BootError> {
+        Ok(describe(&self.run(step, now).await?))
+    }
+}
+
+impl Registrar {
+    /// Describes the changes of [`Step::Rights`], and makes them if `apply` is set.
+    pub async fn rights(&self, apply: bool) -> Result<Vec<String>, RegistrationError> {
+        self.0.rights(apply).await
+    }
+
+    /// Describes the changes of [`Step::Node`], and makes them if `apply` is set.
+    pub async fn mark(&self, controller: &Controller, apply: bool) -> Result<Vec<String>, RegistrationError> {
+        self.0.mark(&controller.to_internal(), apply).await
+    }
+}
+
+fn describe(changes: &[Change]) -> Vec<String> {
+    changes.iter().map(Change::to_string).collect()
+}
 
 pub use crate::cluster::machine;
 pub use crate::node::{boot, probe, service, systemd};
@@ -62,5 +94,13 @@ pub mod tree {
 impl Cli {
     pub fn carry_out(self) -> Result<(), Failure> {
         self.execute()
+    }
+}
+
+#[doc(hidden)]
+impl Controller {
+    #[must_use]
+    pub fn own_api(&self) -> String {
+        self.local_api_url()
     }
 }

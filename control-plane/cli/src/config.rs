@@ -115,7 +115,7 @@ fn deployment_problems(file: &ClusterFile, cluster: &Cluster) -> impl Iterator<I
 /// Whether the file asks for something that only `up` provides.
 fn has_stack_fields(file: &ClusterFile, cluster: &Cluster) -> bool {
     let names_network = file.vpc_id.is_some() || !file.subnet_ids.is_empty() || !cluster.api_access_cidrs.is_empty();
-    let has_load_balancer = cluster.load_balancer.is_some() || cluster.extensions().api_load_balancer.is_some();
+    let has_load_balancer = cluster.load_balancer.is_some() || cluster.api_load_balancer.is_some();
     names_network || has_load_balancer || !cluster.node_groups.is_empty() || cluster.backup_replica.is_some()
 }
 

@@ -10,7 +10,6 @@ pub(crate) mod components;
 mod customization;
 mod datadog;
 mod defaults;
-mod extensions;
 mod extras;
 pub mod machine;
 mod placeholders;
@@ -38,6 +37,7 @@ pub use read::{from_text, read_with_warnings};
 pub use reference::page;
 pub use workers::{parse_label, parse_taint};
 
+use control_plane_stack::ApiLoadBalancer;
 use control_plane_stack::components::Download;
 use e2d_pki::KeyType;
 use ipnet::IpNet;
@@ -149,8 +149,8 @@ pub struct SshUser {
 
 /// A Kubernetes control plane.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
-// `remote` leaves the trait impls to `extensions/format.rs`, which adds the newer fields.
-#[serde(deny_unknown_fields, remote = "Cluster")]
+// A new field must be skipped when it is unset, so that the output for existing files does not change.
+#[serde(deny_unknown_fields)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a switch of its own in the file")]
 pub struct Cluster {
     /// Cluster name. Defaults to the environment name.
@@ -300,11 +300,32 @@ pub struct Cluster {
     pub audit_rules: Vec<serde_json::Map<String, serde_json::Value>>,
     /// Extra flags, feature gates and files for the Kubernetes components, etcd and e2d.
     #[serde(default, skip_serializing_if = "Components::is_default")]
-    #[schemars(flatten, with = "extensions::Schema")]
     pub components: Components,
     /// Add-on switches and overrides.
     #[serde(default, skip_serializing_if = "::addons::Settings::is_default")]
     pub addons: ::addons::Settings,
+    /// Whether to enforce network policies.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub network_policy: bool,
+    /// Network Load Balancer that gives the API one address for `api_access_cidrs`. Enable it with `{}`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub api_load_balancer: Option<ApiLoadBalancer>,
+    /// Whether each Service of type `LoadBalancer` gets a Network Load Balancer. See
+    /// [the guide](../kubernetes/load-balancer-services.md).
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub load_balancer_services: bool,
+    /// Additional tags on the cluster's AWS resources. See [the guide](../kubernetes/company-accounts.md).
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub tags: BTreeMap<String, String>,
+    /// ARN of the managed policy to set as the permissions boundary of every IAM role.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub permissions_boundary: Option<String>,
+    /// DNS name that Ingresses show as their address. Defaults to that of `load_balancer`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ingress_hostname: Option<String>,
+    /// Host port of Traefik's metrics. Defaults to 9100, which node-exporter also needs.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ingress_metrics_port: Option<u16>,
 }
 
 /// A CNI plugin.
@@ -390,8 +411,7 @@ impl Cluster {
     /// The Kubernetes version that new controllers install, without a leading `v`.
     #[must_use]
     pub fn kubernetes_version(&self) -> &str {
-        let version = self.kubernetes_version.as_deref().unwrap_or(::addons::KUBERNETES_VERSION);
-        version.strip_prefix('v').unwrap_or(version)
+        versions::or_latest(self.kubernetes_version.as_deref())
     }
 
     /// The cluster IP of the `kubernetes` Service.

@@ -4,8 +4,8 @@
 
 use crate::cluster::machine::Machine;
 use crate::local::state_dir::{ClusterStatus, ComponentStatus, Options, StateDir};
+use crate::node::boot::Change;
 use crate::node::boot::plan::{node_labels, rbac};
-use crate::node::boot::{Boot, BootError, Change, Step};
 use crate::node::controller::{Controller, SharedSecrets};
 use crate::node::registration::{Registrar, RegistrationError};
 use crate::node::service::Service;
@@ -13,27 +13,14 @@ use camino::Utf8PathBuf;
 use control_plane_aws::Identity;
 use e2d_pki::cluster::ClusterCa;
 use e2d_pki::{Ca, CaError};
-use jiff::Timestamp;
-
-impl Boot<'_> {
-    /// Like [`Boot::preview`], with the changes as text.
-    pub async fn plan(&self, step: Step, now: Timestamp) -> Result<Vec<String>, BootError> {
-        Ok(describe(&self.preview(step, now).await?))
-    }
-
-    /// Like [`Boot::run`], with the changes as text.
-    pub async fn apply(&self, step: Step, now: Timestamp) -> Result<Vec<String>, BootError> {
-        Ok(describe(&self.run(step, now).await?))
-    }
-}
 
 impl Registrar {
-    /// Describes the changes of [`Step::Rights`], and makes them if `apply` is set.
+    /// Describes the changes of the RBAC step, and makes them if `apply` is set.
     pub async fn rights(&self, apply: bool) -> Result<Vec<String>, RegistrationError> {
         self.apply_if(apply, &rbac(self.observe_rbac().await?)).await
     }
 
-    /// Describes the changes of [`Step::Node`], and makes them if `apply` is set.
+    /// Describes the changes of the Node step, and makes them if `apply` is set.
     pub async fn mark(&self, controller: &Controller, apply: bool) -> Result<Vec<String>, RegistrationError> {
         let node = &controller.machine.node;
         let observed = self.observe_labels(node).await?;
@@ -46,19 +33,7 @@ impl Registrar {
                 self.apply(update).await?;
             }
         }
-        Ok(describe(changes))
-    }
-}
-
-fn describe(changes: &[Change]) -> Vec<String> {
-    changes.iter().map(Change::to_string).collect()
-}
-
-#[doc(hidden)]
-impl Controller {
-    #[must_use]
-    pub fn own_api(&self) -> String {
-        self.local_api_url()
+        Ok(changes.iter().map(Change::to_string).collect())
     }
 }
 

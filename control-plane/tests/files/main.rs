@@ -27,6 +27,8 @@ mod local;
 #[cfg(test)]
 mod logging;
 #[cfg(test)]
+mod released_cluster;
+#[cfg(test)]
 mod suspicious_values;
 #[cfg(test)]
 mod workspace;

@@ -25,11 +25,11 @@ impl ClusterFile {
         let assumes_web_identity = cluster.workload_identity && facts.resources.addon_role_arns.is_empty();
         let mut spec = Spec::from(self.addons(cluster, facts.resources));
         spec.features.web_identity = facts.web_identity || assumes_web_identity;
-        spec.features.tags.clone_from(&cluster.extensions().tags);
+        spec.features.tags.clone_from(&cluster.tags);
         spec.features.public_pod_subnets = facts.public_pod_subnets;
         spec.features.ingress_namespaces.clone_from(&cluster.ingress_namespaces);
-        spec.features.ingress_hostname = cluster.extensions().ingress_hostname.clone().or(facts.load_balancer_hostname);
-        spec.features.ingress_metrics_port = cluster.extensions().ingress_metrics_port;
+        spec.features.ingress_hostname = cluster.ingress_hostname.clone().or(facts.load_balancer_hostname);
+        spec.features.ingress_metrics_port = cluster.ingress_metrics_port;
         spec.features.load_balancer_services = facts.load_balancer_services;
         spec
     }
@@ -77,11 +77,11 @@ impl ClusterFile {
 fn settings(cluster: &Cluster) -> Settings {
     let mut settings = cluster.addons.clone();
     for (addon, enabled) in [
-        ("aws-load-balancer-controller", cluster.extensions().load_balancer_services),
+        ("aws-load-balancer-controller", cluster.load_balancer_services),
         ("coredns", cluster.enable_coredns),
         ("dashboard", cluster.install_default_services),
         ("iam-authenticator", cluster.enable_iam_authenticator && settings.aws),
-        ("kube-network-policies", cluster.extensions().network_policy),
+        ("kube-network-policies", cluster.network_policy),
         ("kube2iam", cluster.install_default_services && settings.aws),
         ("pod-identity-webhook", cluster.workload_identity && settings.aws),
         ("sealed-secrets", cluster.enable_sealed_secrets),

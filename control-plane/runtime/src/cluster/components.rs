@@ -16,7 +16,6 @@ pub use oidc::OidcProvider;
 pub use pod_security::PodSecurity;
 
 use super::Cluster;
-use super::extensions::Extensions;
 use crate::support::input::yaml::Node;
 use flags::FlagMap;
 use schemars::JsonSchema;
@@ -50,9 +49,6 @@ pub struct Components {
     /// [e2d settings](configuration.md) by key, such as `snapshot-interval: 30m`.
     #[serde(default, skip_serializing_if = "is_default")]
     pub e2d: FlagMap,
-    /// Top-level fields of the cluster. They are stored here because [`Cluster`] cannot grow.
-    #[serde(skip)]
-    pub(crate) extensions: Extensions,
 }
 
 /// Settings of a control plane component.
@@ -111,13 +107,13 @@ impl Components {
     /// Whether nothing is customized.
     #[must_use]
     pub fn is_default(&self) -> bool {
-        *self == Self { extensions: self.extensions.clone(), ..Self::default() }
+        is_default(self)
     }
 
     /// Returns only the settings that a worker uses, so that changing the others does not replace workers.
     #[must_use]
     pub fn for_workers(&self) -> Self {
-        Self { kubelet: self.kubelet.clone(), extensions: self.extensions.clone(), ..Self::default() }
+        Self { kubelet: self.kubelet.clone(), ..Self::default() }
     }
 
     pub(crate) fn api_server(&self) -> Extras<'_> {

@@ -6,7 +6,7 @@ use control_plane_stack::{Config, Features, Names, Template, backups_template, i
 impl ClusterFile {
     /// All clusters deploy this stack, so it gets only the tags on which they agree.
     pub fn backups_template(&self, config: &Config, account: &str) -> Template {
-        let mut all = self.clusters.iter().map(|cluster| &cluster.extensions().tags);
+        let mut all = self.clusters.iter().map(|cluster| &cluster.tags);
         let mut shared = all.next().cloned().unwrap_or_default();
         for tags in all {
             shared.retain(|key, value| tags.get(key) == Some(&*value));
@@ -18,11 +18,11 @@ impl ClusterFile {
 
 impl Cluster {
     pub fn key_template(&self, config: &Config, account: &str) -> Template {
-        key_template(config, account).with_tags(&self.extensions().tags)
+        key_template(config, account).with_tags(&self.tags)
     }
 
     pub fn issuer_template(&self, names: &Names, account: &str) -> Template {
-        issuer_template(names, account).with_tags(&self.extensions().tags)
+        issuer_template(names, account).with_tags(&self.tags)
     }
 }
 
@@ -30,8 +30,8 @@ impl Cluster {
 pub(super) fn features(cluster: &Cluster) -> Features {
     let mut features = Features::default();
     features.node_groups.clone_from(&cluster.node_groups);
-    features.tags.clone_from(&cluster.extensions().tags);
-    features.permissions_boundary.clone_from(&cluster.extensions().permissions_boundary);
+    features.tags.clone_from(&cluster.tags);
+    features.permissions_boundary.clone_from(&cluster.permissions_boundary);
     features
 }
 

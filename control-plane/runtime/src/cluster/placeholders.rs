@@ -84,7 +84,7 @@ impl ClusterFile {
             public_pod_subnets: false,
             web_identity: cluster.workload_identity,
             load_balancer_hostname,
-            load_balancer_services: cluster.extensions().load_balancer_services.then_some(balancers),
+            load_balancer_services: cluster.load_balancer_services.then_some(balancers),
         }
     }
 }

@@ -103,8 +103,8 @@ impl ClusterFile {
         }
         let mut features = super::customization::features(cluster);
         features.load_balancer.clone_from(&cluster.load_balancer);
-        features.api_load_balancer.clone_from(&cluster.extensions().api_load_balancer);
-        features.load_balancer_services = cluster.extensions().load_balancer_services;
+        features.api_load_balancer.clone_from(&cluster.api_load_balancer);
+        features.load_balancer_services = cluster.load_balancer_services;
         features.session_manager = cluster.session_manager;
         features.replica = cluster.backup_replica.as_ref().map(|replica| config.names.replica(&replica.region));
         features.metrics_ports = cluster.components.metrics_ports();
@@ -211,7 +211,7 @@ fn refuse_unsupported(cluster: &Cluster) -> Result<(), Error> {
         && !has_setting("snapshot-replica-url")
     {
         "`components.e2d` has settings for a replica, but `backup_replica` is not set"
-    } else if cluster.extensions().api_load_balancer.is_some() && requires_tls_13 {
+    } else if cluster.api_load_balancer.is_some() && requires_tls_13 {
         "the health checks of `api_load_balancer` need TLS 1.2; remove the API server's `tls-min-version` flag"
     } else if cluster.mirror().is_some_and(|url| url.contains(['@', '?'])) {
         "`docker_registry_cache` must not contain credentials or a query, because user data is not secret"

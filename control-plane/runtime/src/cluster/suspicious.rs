@@ -145,19 +145,19 @@ impl Warnings {
     fn addon_switches(&mut self, path: &str, cluster: &Cluster) {
         let switch = |addon: &str| cluster.addons.enabled.get(addon).copied();
 
-        if cluster.extensions().network_policy && switch("kube-network-policies") == Some(false) {
+        if cluster.network_policy && switch("kube-network-policies") == Some(false) {
             let problem = "enforces nothing, because `addons.enabled.kube-network-policies` is false";
             self.add(&format!("{path}.network_policy"), problem);
         }
 
-        if cluster.extensions().load_balancer_services && switch("aws-load-balancer-controller") == Some(false) {
+        if cluster.load_balancer_services && switch("aws-load-balancer-controller") == Some(false) {
             let problem = "serves no Service, because `addons.enabled.aws-load-balancer-controller` is false";
             self.add(&format!("{path}.load_balancer_services"), problem);
         }
 
         let has_vpc_cni = switch("aws-vpc-cni").unwrap_or(cluster.addons.aws);
         let has_own_prefix = json!(cluster.addons.patches).to_string().contains("--pod-interface-name-prefix");
-        if cluster.extensions().network_policy && !has_vpc_cni && !has_own_prefix {
+        if cluster.network_policy && !has_vpc_cni && !has_own_prefix {
             let problem = "may deny Pods' traffic to Services without the VPC CNI; patch kube-proxy's \
                            --pod-interface-name-prefix to match your CNI";
             self.add(&format!("{path}.network_policy"), problem);

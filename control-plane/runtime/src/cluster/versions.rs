@@ -7,6 +7,12 @@ const OLDEST_MINOR: u32 = 34;
 const OLDEST_MAINTAINED_MINOR: u32 = 35;
 const NEWEST_TESTED_MINOR: u32 = 37;
 
+/// Returns the configured version, or else the newest pinned one, without a leading `v`.
+pub fn or_latest(configured: Option<&str>) -> &str {
+    let version = configured.unwrap_or(LATEST);
+    version.strip_prefix('v').unwrap_or(version)
+}
+
 /// Returns why `version` cannot be a cluster's `kubernetes_version`.
 pub(crate) fn problem(version: &str) -> Option<String> {
     let requirement = match minor(version) {

@@ -30,7 +30,7 @@ impl Target {
     /// Connects to the cluster's region and checks the credentials.
     pub async fn connect(file: ClusterFile, cluster: Cluster) -> Result<Self> {
         let names = file.names(&cluster)?;
-        let aws = Aws::connect(Some(&names.region)).await.with_parameter_tags(&cluster.extensions().tags);
+        let aws = Aws::connect(Some(&names.region)).await.with_parameter_tags(&cluster.tags);
         let caller = aws.caller().await?;
         let name = names.cluster.clone();
         Ok(Self { aws, file, cluster, name, names, account: caller.account, caller_arn: caller.arn })
@@ -38,7 +38,7 @@ impl Target {
 
     /// Returns the target for the resources with other names in the same account, such as those of a replica.
     pub(crate) async fn at(&self, names: Names) -> Self {
-        let aws = Aws::connect(Some(&names.region)).await.with_parameter_tags(&self.cluster.extensions().tags);
+        let aws = Aws::connect(Some(&names.region)).await.with_parameter_tags(&self.cluster.tags);
         Self { aws, name: names.cluster.clone(), names, ..self.clone() }
     }
 

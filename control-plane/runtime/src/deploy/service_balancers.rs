@@ -57,7 +57,7 @@ pub(crate) async fn targets(aws: &Aws, client: &Client, namespace: Option<&str>)
 
 /// Refuses to turn `load_balancer_services` off while there are load balancers, whose targets nothing would update.
 pub(crate) async fn check_removal(Deployed { target, outputs, .. }: &Deployed) -> Result<()> {
-    let is_turned_off = is_deployed(outputs) && !target.cluster.extensions().load_balancer_services;
+    let is_turned_off = is_deployed(outputs) && !target.cluster.load_balancer_services;
     if !is_turned_off {
         return Ok(());
     }

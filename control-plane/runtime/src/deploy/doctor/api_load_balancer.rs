@@ -9,7 +9,7 @@ use anyhow::{Result, bail};
 
 /// Checks that every controller is a healthy target, that kubeconfigs use the load balancer, and that it answers.
 pub(super) async fn check(Clients { deployed, admin, .. }: &Clients, world: &World) -> Result<()> {
-    let is_wanted = deployed.target.cluster.extensions().api_load_balancer.is_some();
+    let is_wanted = deployed.target.cluster.api_load_balancer.is_some();
     require(
         is_wanted == deployed.features.api_load_balancer.is_some(),
         "`api_load_balancer` differs between the cluster file and AWS".into(),

@@ -64,7 +64,7 @@ pub(super) async fn observe(target: &Target, timeout: Duration) -> Result<Observ
 async fn read_service_resources(target: &Target, observed: &mut Observed) -> Result<()> {
     let outputs = observed.stack(Layer::Controllers).and_then(|stack| Outputs::parse(&stack.outputs).ok());
     observed.has_balancer_controller = outputs.as_ref().is_some_and(service_balancers::is_deployed);
-    if !observed.has_balancer_controller && !target.cluster.extensions().load_balancer_services {
+    if !observed.has_balancer_controller && !target.cluster.load_balancer_services {
         return Ok(());
     }
 

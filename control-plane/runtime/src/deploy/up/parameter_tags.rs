@@ -38,7 +38,7 @@ pub(super) async fn outdated(request: &Request, replica: &super::replica::Observ
     let mut outdated = Vec::new();
     for owner in owners {
         let target = owner.target(request);
-        if recorded(target).await? != target.cluster.extensions().tags {
+        if recorded(target).await? != target.cluster.tags {
             outdated.push(owner);
         }
     }
@@ -47,7 +47,7 @@ pub(super) async fn outdated(request: &Request, replica: &super::replica::Observ
 
 /// Without the permission to tag, this warns, and the next `up` tries again.
 pub(super) async fn apply(target: &Target) -> Result<()> {
-    let tags = &target.cluster.extensions().tags;
+    let tags = &target.cluster.tags;
     let obsolete: Vec<String> = recorded(target).await?.into_keys().filter(|key| !tags.contains_key(key)).collect();
 
     for name in target.aws.parameters(&target.names.secrets_path()).await?.into_keys() {

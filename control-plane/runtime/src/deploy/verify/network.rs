@@ -60,7 +60,7 @@ pub(super) async fn egress(sandbox: &Sandbox<'_>) -> Result<()> {
 /// A policy admits one of two clients to a server.
 pub(super) async fn policy(sandbox: &Sandbox<'_>) -> Result<()> {
     if sandbox.kube.get(ENFORCER).await?.is_null() {
-        ensure!(sandbox.deployed.target.cluster.extensions().network_policy, Skipped("`network_policy` is off"));
+        ensure!(sandbox.deployed.target.cluster.network_policy, Skipped("`network_policy` is off"));
         return Err(failure("`network_policy` is on, but its enforcer is not installed", "run `control-plane up`"));
     }
 
