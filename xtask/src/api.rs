@@ -4,27 +4,21 @@
 
 mod guard;
 mod index;
+pub(crate) mod rustdoc;
 mod syntax;
 #[cfg(test)]
 mod tests;
 
 use crate::out;
-use crate::parts::{self, Part};
-use crate::program::{self, cargo};
-use crate::workspace::Workspace;
+use crate::program;
+use crate::workspace::{Package, Workspace};
 use anyhow::{Context as _, Result, ensure};
-use camino::{Utf8Path, Utf8PathBuf};
+use camino::Utf8PathBuf;
 use index::Index;
-use serde_json::Value;
-use std::fs::Permissions;
-use std::os::unix::fs::PermissionsExt as _;
+use rustdoc::Crates;
 use std::process::ExitCode;
 
-/// The package whose path dependencies are the guarded crates.
 const PACKAGE: &str = "e2d-tests-api";
-/// The version of rustdoc's unstable JSON format that this module reads.
-const FORMAT_VERSION: u64 = 57;
-const RUSTDOC_FLAGS: &str = "-Z unstable-options --output-format json --document-hidden-items";
 
 #[derive(clap::Args)]
 pub(crate) struct Options {
@@ -43,16 +37,16 @@ pub(crate) fn run(workspace: &Workspace, options: &Options) -> Result<ExitCode> 
     let is_commit = !release.is_empty() && release.bytes().all(|byte| byte.is_ascii_hexdigit());
     ensure!(is_commit, "{release:?} is not a commit; pass the output of `git rev-parse --short HEAD`");
 
-    let package = workspace.package(PACKAGE).with_context(|| format!("the workspace has no package {PACKAGE}"))?;
+    let package = package(workspace)?;
     let file = package.dir().join(format!("src/release_{release}.rs"));
     ensure!(!file.exists(), "{file} already exists, and the API of a release never changes");
 
+    let source = Workspace::at(options.source.as_ref().unwrap_or(&workspace.root), &workspace.target)?;
     let directory = match &options.json {
         Some(directory) => directory.clone(),
-        None => document(workspace, options.source.as_ref().unwrap_or(&workspace.root))?,
+        None => document(&source)?,
     };
-    let guarded = package.dependencies.iter().filter(|dependency| dependency.path.is_some());
-    let crates = guarded.map(|dependency| read_crate(&directory, &dependency.name)).collect::<Result<Vec<_>>>()?;
+    let crates = Crates::read(&directory, package, &source)?;
     fs_err::write(&file, guard::render(&Index::new(&crates)?, release)?)?;
 
     let library = package.dir().join("src/lib.rs");
@@ -66,35 +60,19 @@ pub(crate) fn run(workspace: &Workspace, options: &Options) -> Result<ExitCode> 
     Ok(ExitCode::SUCCESS)
 }
 
-/// Runs rustdoc on a checkout, and returns the directory of the JSON files.
-fn document(workspace: &Workspace, source: &Utf8Path) -> Result<Utf8PathBuf> {
-    parts::ensure(workspace, &[Part::Protoc])?;
-
-    // Only rustdoc gets `RUSTC_BOOTSTRAP`, because build scripts rerun when it changes.
-    let wrapper = workspace.target.join("rustdoc-json");
-    fs_err::write(&wrapper, format!("#!/bin/sh\nRUSTC_BOOTSTRAP=1 exec rustdoc {RUSTDOC_FLAGS} \"$@\"\n"))?;
-    fs_err::set_permissions(&wrapper, Permissions::from_mode(0o755))?;
-
-    // Cargo would take existing HTML pages for up-to-date output.
-    let directory = workspace.target.join("doc");
-    if directory.exists() {
-        fs_err::remove_dir_all(&directory)?;
-    }
-
-    // These targets give the dependencies the features of `cargo xtask check`, so that both share one build.
-    let mut command = cargo();
-    command.args(["doc", "--locked", "--no-deps", "--workspace", "--lib", "--examples"]);
-    command.current_dir(source).env("RUSTDOC", wrapper).env("CARGO_TARGET_DIR", &workspace.target);
-    program::run(&mut command)?;
-    Ok(directory)
+/// Returns the package whose path dependencies are the released crates.
+pub(crate) fn package(workspace: &Workspace) -> Result<&Package> {
+    workspace.package(PACKAGE).with_context(|| format!("the workspace has no package {PACKAGE}"))
 }
 
-fn read_crate(directory: &Utf8Path, package: &str) -> Result<Value> {
-    let file = directory.join(format!("{}.json", package.replace('-', "_")));
-    let document: Value =
-        serde_json::from_slice(&fs_err::read(&file)?).with_context(|| format!("cannot parse {file}"))?;
+/// Runs rustdoc on a checkout, and returns the directory of the JSON files.
+fn document(source: &Workspace) -> Result<Utf8PathBuf> {
+    // Cargo could take the output for another checkout for up to date.
+    let output = source.target.join("api-release");
+    if output.exists() {
+        fs_err::remove_dir_all(&output)?;
+    }
 
-    let version = &document["format_version"];
-    ensure!(*version == FORMAT_VERSION, "{file} has format {version}, not {FORMAT_VERSION}; adapt xtask/src/api to it");
-    Ok(document)
+    program::run(rustdoc::command(source, &output, "")?.arg("--locked").current_dir(&source.root))?;
+    Ok(output.join("doc"))
 }

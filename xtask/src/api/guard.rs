@@ -189,7 +189,7 @@ fn arm(syntax: Syntax<'_>, item: Item<'_>, path: &str) -> String {
         named.push(format!("{}: ref f{position}", field.name()));
         // Unlike a reference, a pointer is not coerced through `Deref`.
         checks.push(format!("let _: *const {} = f{position};", syntax.type_of(field.inner())));
-        checks.extend(unexported_fields(syntax, field.inner(), &format!("f{position}")));
+        checks.extend(unexported_fields(syntax, *field, &format!("f{position}")));
     }
 
     let pattern = if has_private_fields || item.is_non_exhaustive() {
@@ -205,22 +205,13 @@ fn arm(syntax: Syntax<'_>, item: Item<'_>, path: &str) -> String {
 }
 
 /// Reads the public fields of a struct that has no public path. Callers cannot match it, but reach it through `place`.
-fn unexported_fields(syntax: Syntax<'_>, field_type: &Value, place: &str) -> Vec<String> {
-    let path = &field_type["resolved_path"];
-    if path["path"] == "Box" {
-        return unexported_fields(syntax, &path["args"]["angle_bracketed"]["args"][0]["type"], place);
-    }
-
-    let item = match Item::find(syntax.document, &path["id"]) {
-        Some(item) if !is_complete(&syntax.path(path)) => item,
-        _ => return Vec::new(),
-    };
-
+fn unexported_fields(syntax: Syntax<'_>, holder: Item<'_>, place: &str) -> Vec<String> {
     let mut checks = Vec::new();
-    for field in item.children(&item.inner()["kind"]["plain"]["fields"]) {
+    for field in syntax.index.unexported_fields(holder) {
+        let syntax = Syntax { document: field.document, ..syntax };
         let place = format!("{place}.{}", field.name());
         checks.push(format!("let _: *const {} = &{place};", syntax.type_of(field.inner())));
-        checks.extend(unexported_fields(syntax, field.inner(), &place));
+        checks.extend(unexported_fields(syntax, field, &place));
     }
     checks
 }

@@ -1,5 +1,6 @@
 //! Finds every public path in rustdoc's JSON output, through re-exports within and between crates.
 
+use super::rustdoc::Crates;
 use anyhow::{Context as _, Result};
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -19,7 +20,7 @@ pub(super) struct Item<'a> {
     pub(super) json: &'a Value,
 }
 
-/// The public items of a set of crates.
+/// The public items of the released crates, including those that they re-export from internal crates.
 #[derive(Default)]
 pub(super) struct Index<'a> {
     /// The names that each public module exports.
@@ -61,9 +62,9 @@ impl<'a> Item<'a> {
 }
 
 impl<'a> Index<'a> {
-    pub(super) fn new(crates: &'a [Value]) -> Result<Self> {
+    pub(super) fn new(crates: &'a Crates) -> Result<Self> {
         let mut index = Self::default();
-        for document in crates {
+        for document in crates.released.iter().chain(&crates.internal) {
             let items = document["index"].as_object().context("rustdoc's output has no index")?;
             for json in items.values().filter(|json| json["crate_id"] == 0) {
                 if let Some(definition) = definition(document, &json["id"]) {
@@ -72,7 +73,7 @@ impl<'a> Index<'a> {
             }
         }
 
-        for document in crates {
+        for document in &crates.released {
             let root = Item::find(document, &document["root"]).context("rustdoc's output has no root module")?;
             index.visit(root, &root.name())?;
         }
@@ -95,6 +96,33 @@ impl<'a> Index<'a> {
 
     pub(super) fn public_path(&self, definition: &Definition<'a>) -> Option<&String> {
         self.paths.get(definition)?.first()
+    }
+
+    /// Finds an item in the crate that defines it, unless that is a third-party crate.
+    pub(super) fn resolve(&self, document: &'a Value, id: &Value) -> Option<Item<'a>> {
+        match Item::find(document, id) {
+            Some(item) if item.json["crate_id"] == 0 => Some(item),
+            _ => self.definitions.get(&definition(document, id)?).copied(),
+        }
+    }
+
+    /// Returns the public fields of the struct in a field, if that struct has no public path.
+    pub(super) fn unexported_fields(&self, holder: Item<'a>) -> Vec<Item<'a>> {
+        let mut path = &holder.inner()["resolved_path"];
+        while path["path"] == "Box" {
+            path = &path["args"]["angle_bracketed"]["args"][0]["type"]["resolved_path"];
+        }
+
+        match self.unexported(holder.document, &path["id"]) {
+            Some(item) => item.children(&item.inner()["kind"]["plain"]["fields"]),
+            None => Vec::new(),
+        }
+    }
+
+    /// Finds an item of the workspace to which no released crate has a public path.
+    pub(super) fn unexported(&self, document: &'a Value, id: &Value) -> Option<Item<'a>> {
+        let is_exported = definition(document, id).is_some_and(|definition| self.paths.contains_key(&definition));
+        self.resolve(document, id).filter(|_| !is_exported)
     }
 
     fn visit(&mut self, module: Item<'a>, path: &str) -> Result<()> {
@@ -145,11 +173,7 @@ impl<'a> Index<'a> {
     }
 
     fn target(&self, reexport: Item<'a>) -> Option<Item<'a>> {
-        let id = &reexport.inner()["id"];
-        match Item::find(reexport.document, id) {
-            Some(item) if item.json["crate_id"] == 0 => Some(item),
-            _ => self.definitions.get(&definition(reexport.document, id)?).copied(),
-        }
+        self.resolve(reexport.document, &reexport.inner()["id"])
     }
 }
 

@@ -1,6 +1,7 @@
 //! Generates the guard of a small crate, and compiles it against changed versions of that crate.
 
 use super::*;
+use camino::Utf8Path;
 use std::process::Command;
 
 const RELEASED: &str = "
@@ -42,14 +43,47 @@ fn tool(name: &str, directory: &Utf8Path, arguments: &str) -> Result<String> {
     program::read(command.current_dir(directory).args(arguments.split(' ')))
 }
 
+/// Documents the released crate `sample`, which depends on the crate `internal`.
+pub(crate) fn document_sample(internal: &str, sample: &str) -> Result<Crates> {
+    let temporary = tempfile::tempdir()?;
+    let directory = Utf8Path::from_path(temporary.path()).context("the path is not UTF-8")?;
+    fs_err::write(directory.join("internal.rs"), internal)?;
+    fs_err::write(directory.join("sample.rs"), sample)?;
+
+    let flags = format!("{} --out-dir .", rustdoc::FLAGS);
+    tool("rustc", directory, "--emit=metadata internal.rs")?;
+    tool("rustdoc", directory, &format!("{flags} internal.rs"))?;
+    tool("rustdoc", directory, &format!("{flags} --extern internal=libinternal.rmeta sample.rs"))?;
+
+    Ok(Crates {
+        released: vec![rustdoc::read_crate(directory, "sample")?],
+        internal: vec![rustdoc::read_crate(directory, "internal")?],
+    })
+}
+
+#[test]
+fn the_guard_follows_reexports_into_an_internal_crate() -> Result<()> {
+    let internal = "
+        mod deep { pub struct Moved; impl Moved { pub fn method() {} } }
+        pub use deep::Moved;
+        pub struct Args { pub flag: bool }
+    ";
+    let crates = document_sample(internal, "pub use internal::Moved; pub enum Verb { Run(internal::Args) }")?;
+
+    let guard = guard::render(&Index::new(&crates)?, "abc1234")?;
+
+    assert!(guard.contains("<sample::Moved>::method()"), "{guard}");
+    assert!(guard.contains("let _: *const bool = &f0.flag;"), "{guard}");
+    assert!(!guard.contains("internal::"), "{guard}");
+    Ok(())
+}
+
 #[test]
 fn the_guard_rejects_breaks_and_accepts_additions() -> Result<()> {
     let temporary = tempfile::tempdir()?;
     let directory = Utf8Path::from_path(temporary.path()).context("the path is not UTF-8")?;
-    fs_err::write(directory.join("sample.rs"), RELEASED)?;
-    tool("rustdoc", directory, &format!("{RUSTDOC_FLAGS} --out-dir . sample.rs"))?;
 
-    let crates = [read_crate(directory, "sample")?];
+    let crates = document_sample("", RELEASED)?;
     fs_err::write(directory.join("guard.rs"), guard::render(&Index::new(&crates)?, "abc1234")?)?;
     let compile_against = |source: &str| {
         fs_err::write(directory.join("sample.rs"), source).unwrap();
