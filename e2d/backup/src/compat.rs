@@ -1,7 +1,14 @@
 //! Released names and paths of items that have since been renamed or moved. Nothing in this workspace uses them.
 
 pub mod archive {
-    pub use crate::snapshot::*;
+    pub use crate::snapshot::{
+        Check, CheckError, Codec, Compaction, Compression, DatabaseSummary, DecodeError, Drill, DrillResult,
+        DrillTimings, EncodeError, Encoded, Encryption, Export, Extent, FORMAT, FetchError, MAX_MANIFEST_BYTES,
+        Manifest, ManifestError, Outcome, PREFIX, Part, Prefetched, Repairs, Replayed, ReplayedError, SCHEME,
+        SnapshotForm, SnapshotMetadata, SnapshotName, StoredSnapshot, WrappedKey, WriteError, check, check_written,
+        decode, encode, fetch, fetch_for_restore, fetch_unnamed, mark_damaged, read_back, record_check, record_drill,
+        remove_stale_temp_files, repair, write, write_sized,
+    };
     pub use crate::snapshot::{
         DatabaseSummary as Found, DrillTimings as Took, PREFIX as FOLDER, SnapshotMetadata as Statement,
         SnapshotName as ArchiveName, StoredSnapshot as Archive, fetch_for_restore as fetch_for_now,
@@ -43,7 +50,12 @@ pub(crate) mod secrets {
 }
 
 pub mod segment {
-    pub use crate::delta::*;
+    pub use crate::delta::{
+        Chain, ChainEnd, Compared, Delta, DeltaError, DeltaName, DeltaReader, EncodedDelta, MAX_BYTES, PREFIX, Pack,
+        Packs, RecentDeltas, ReplayError, RevisionDigest, Stream, Summary, SummaryReader, WriteError, Writer,
+        all_deltas, compare, find_chain_end, find_overtaken_end, key_locations, list, list_between, list_usable, read,
+        replay, replay_into, replay_using_reserve, replay_with_low_memory,
+    };
     pub use crate::delta::{
         ChainEnd as End, Delta as Segment, DeltaError as SegmentError, DeltaName as SegmentName,
         EncodedDelta as Packed, PREFIX as FOLDER, RevisionDigest as Joint, all_deltas as all_segments,

@@ -30,7 +30,10 @@ pub mod interview {
 }
 
 pub mod lineage {
-    pub use crate::state::lineage::*;
+    pub use crate::state::lineage::{
+        AGENT_FORMAT, Claim, ClaimKind, DecodeError, FORMAT, InitialMember, LaunchInfo, Lineage, LineageState,
+        MAX_SIZE_BYTES, PastEpoch, Pinned, Source, StoredMember, is_fenced,
+    };
     pub use crate::state::lineage::{InitialMember as Founder, PastEpoch as Past, StoredMember as Recorded};
 }
 
