@@ -39,7 +39,7 @@ impl KeyIndex {
     }
 
     #[must_use]
-    pub fn key_count(&self) -> u64 {
+    pub(crate) fn key_count(&self) -> u64 {
         self.shards.iter().map(|shard| shard.len() as u64).sum()
     }
 
@@ -63,7 +63,7 @@ impl KeyIndex {
     }
 
     /// Removes a key. A compacted database can have the deletion of a key without its put.
-    pub fn delete(&mut self, key: &[u8]) {
+    pub(crate) fn delete(&mut self, key: &[u8]) {
         let (shard, fingerprint) = self.locate(key);
         let Ok(position) = shard.binary_search_by_key(&fingerprint, |entry| entry.fingerprint) else { return };
 

@@ -70,9 +70,9 @@ impl Delta {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct CheckedDelta {
-    pub delta: Delta,
+    pub(crate) delta: Delta,
     /// One for each revision from `follows` to the last. Empty if an older release wrote the delta.
-    pub checksums: Vec<Checksum>,
+    pub(crate) checksums: Vec<Checksum>,
 }
 
 impl CheckedDelta {
@@ -92,7 +92,7 @@ impl CheckedDelta {
     }
 
     #[must_use]
-    pub fn checksum_at(&self, revision: Revision) -> Option<Checksum> {
+    pub(crate) fn checksum_at(&self, revision: Revision) -> Option<Checksum> {
         let index = usize::try_from(revision.0.checked_sub(self.delta.follows.0)?).ok()?;
         self.checksums.get(index).copied()
     }

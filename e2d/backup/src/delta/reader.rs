@@ -76,7 +76,7 @@ impl DeltaReader {
     }
 
     /// Like [`Self::next`], with the delta's checksums.
-    pub async fn next_checked(&mut self) -> Result<Option<(DeltaName, CheckedDelta)>, DeltaError> {
+    pub(crate) async fn next_checked(&mut self) -> Result<Option<(DeltaName, CheckedDelta)>, DeltaError> {
         let Some((name, content)) = self.0.next().await? else { return Ok(None) };
         if let Content::PackEntry(copy) = &content {
             match self.0.decode(name, copy.clone()).await {

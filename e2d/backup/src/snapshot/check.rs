@@ -65,7 +65,7 @@ pub(crate) struct StoredCheck {
 pub struct Examined {
     pub outcome: Outcome,
     /// The checksum of a sound snapshot's keys.
-    pub checksum: Option<Checksum>,
+    pub(crate) checksum: Option<Checksum>,
 }
 
 impl From<Outcome> for Examined {

@@ -54,7 +54,7 @@ impl Finding {
 
     /// Returns whether the backups include another history than etcd's.
     #[must_use]
-    pub fn is_contradiction(self) -> bool {
+    pub(crate) fn is_contradiction(self) -> bool {
         matches!(self, Self::Ahead(_) | Self::Differs(_) | Self::Ambiguous(_))
     }
 }
@@ -64,12 +64,12 @@ impl Finding {
 #[non_exhaustive]
 pub struct BackupComparison {
     /// The record, read before the backups were listed.
-    pub record: StoredBranches,
+    pub(crate) record: StoredBranches,
     pub finding: Finding,
     /// The revision of a linearizable read after that listing.
     pub etcd: Revision,
     /// The highest branch in the names of the listed backups. It is beyond the record if that was lost.
-    pub highest_branch: Option<BranchId>,
+    pub(crate) highest_branch: Option<BranchId>,
 }
 
 impl BackupComparison {

@@ -54,7 +54,7 @@ pub struct Duty {
     /// How often to poll the liveness record.
     pub every: Duration,
     /// Whether each poll also reads the branch record, so that the writer notices when a copy takes over.
-    pub reads_branches: bool,
+    pub(crate) reads_branches: bool,
     /// The local kernel's boot ID, which a member records.
     kernel_boot: Option<Fingerprint>,
     /// For each suspect, the kernel boot ID of a node that has its address and machine ID.
@@ -252,7 +252,7 @@ pub struct BranchReads {
 impl BranchReads {
     const ALERT_TIME: Duration = Duration::from_mins(1);
     /// The longest time between two reads, in addition to the poll interval.
-    pub const INTERVAL: Duration = Duration::from_secs(28);
+    pub(crate) const INTERVAL: Duration = Duration::from_secs(28);
 
     /// Records a poll, and returns whether a read follows it.
     pub fn is_due(&mut self, duty: &Duty, record: &LivenessRecord, now: Moment) -> bool {

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use std::fmt;
 
 /// The format version of the record.
-pub const FORMAT: u32 = 1;
+pub(crate) const FORMAT: u32 = 1;
 /// Beyond this many branches, the record forgets the oldest that only continued their parent.
 const MAX_BRANCHES: usize = 256;
 const UNBOUNDED: Revision = Revision(i64::MAX);
@@ -73,7 +73,7 @@ pub struct Branch {
     pub from: Revision,
     pub origin: Origin,
     /// A revision that this history is known to have had. A restore that falls short of it needs an operator (S3).
-    pub reached: Revision,
+    pub(crate) reached: Revision,
     /// In Unix seconds, by the writer's clock.
     pub began_at: i64,
     /// Whether a stopping member has begun this branch for its last writes, so that it has no running writer.
@@ -294,7 +294,7 @@ impl History {
         }
     }
 
-    /// See [`Branch::reached`].
+    /// Returns a revision that this history is known to have had. A restore that falls short of it needs an operator.
     #[must_use]
     pub fn reached(&self) -> Revision {
         self.reached

@@ -64,11 +64,11 @@ pub struct NodeDetails {
     /// pool already keeps other clusters out.
     pub reached_seeds: Option<BTreeSet<NodeId>>,
     /// Whether the node begins a branch, and proves the backups, when it becomes their writer.
-    pub proves_backups: bool,
+    pub(crate) proves_backups: bool,
     /// The branch that the node's cluster writes. It is never saved to disk, so that a copy of the disks lacks it.
-    pub branch: Option<BranchId>,
+    pub(crate) branch: Option<BranchId>,
     /// Whether the backups are proved to be etcd's. Only the node that writes them sets this.
-    pub are_backups_proved: Option<bool>,
+    pub(crate) are_backups_proved: Option<bool>,
     /// The gossip pool that the node is configured with, even if it does not use that yet.
     pub pool: Option<Fingerprint>,
     /// Whether the node still reads packets without that pool.
