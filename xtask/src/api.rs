@@ -2,13 +2,16 @@
 //!
 //! The items come from rustdoc's JSON output, which also has those that macros and build scripts generate.
 
+pub(crate) mod compare;
 mod guard;
 mod index;
+mod recorded;
 pub(crate) mod rustdoc;
 mod syntax;
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;
 
+use crate::check;
 use crate::out;
 use crate::program;
 use crate::workspace::{Package, Workspace};
@@ -23,7 +26,11 @@ const PACKAGE: &str = "e2d-tests-api";
 #[derive(clap::Args)]
 pub(crate) struct Options {
     /// Short commit of the release that is checked out; names the generated file.
-    release: String,
+    #[arg(required_unless_present = "check")]
+    release: Option<String>,
+    /// Records nothing, and runs only the documentation and public API steps of `cargo xtask check`.
+    #[arg(long, conflicts_with_all = ["release", "source", "json"])]
+    check: bool,
     /// Documents this checkout of the release instead of the current one.
     #[arg(long, value_name = "DIR")]
     source: Option<Utf8PathBuf>,
@@ -33,7 +40,7 @@ pub(crate) struct Options {
 }
 
 pub(crate) fn run(workspace: &Workspace, options: &Options) -> Result<ExitCode> {
-    let release = &options.release;
+    let Some(release) = &options.release else { return check::run_api(workspace) };
     let is_commit = !release.is_empty() && release.bytes().all(|byte| byte.is_ascii_hexdigit());
     ensure!(is_commit, "{release:?} is not a commit; pass the output of `git rev-parse --short HEAD`");
 

@@ -2,6 +2,7 @@
 //!
 //! All checks run even if one fails, the cheap ones first.
 
+mod api;
 mod codes;
 mod guarantees;
 mod imports;
@@ -17,11 +18,13 @@ mod tiers;
 mod tree;
 mod workflows;
 
+use crate::api::rustdoc;
 use crate::out;
 use crate::parts::{self, Part};
 use crate::program::{self, cargo};
 use crate::workspace::{Workspace, is_ci};
-use anyhow::{Result, bail};
+use anyhow::{Result, anyhow, bail};
+use camino::Utf8PathBuf;
 use std::fmt;
 use std::process::{Command, ExitCode};
 use tree::Tree;
@@ -54,7 +57,15 @@ impl fmt::Display for Finding {
 
 /// Runs all checks and prints a line for each. Fails if any check failed.
 pub(crate) fn run(workspace: &Workspace) -> Result<ExitCode> {
-    let failed = failures(workspace)?;
+    conclude(&failures(workspace)?)
+}
+
+/// Runs only the checks of the documentation and the public API.
+pub(crate) fn run_api(workspace: &Workspace) -> Result<ExitCode> {
+    conclude(&api_failures(workspace))
+}
+
+fn conclude(failed: &[&str]) -> Result<ExitCode> {
     if failed.is_empty() {
         out::note("all checks passed");
         return Ok(ExitCode::SUCCESS);
@@ -91,10 +102,29 @@ pub(crate) fn failures(workspace: &Workspace) -> Result<Vec<&'static str>> {
     record("format", run_tool(cargo().args(["fmt", "--all", "--", "--check", "--files-with-diff"])));
     record("dependencies", run_tool(parts::deny(workspace).args(["check", "bans", "licenses", "sources"])));
     record("clippy", run_tool(&mut compile(&["clippy", "--all-targets"], &["--", "--deny", "warnings"])));
-    // `--examples` activates the features of dev-dependencies, so that rustdoc reuses what clippy has checked.
-    let targets = ["--lib", "--examples", "--bin", "xtask", "--bin", "e2d-bench"];
-    record("documentation", run_tool(compile(&["doc", "--no-deps"], &targets).env("RUSTDOCFLAGS", "--deny warnings")));
+    failed.extend(api_failures(workspace));
     Ok(failed)
+}
+
+/// Runs the two checks that share a run of rustdoc, and returns the names of those that failed.
+fn api_failures(workspace: &Workspace) -> Vec<&'static str> {
+    let outcomes = match document(workspace) {
+        Ok(directory) => [Ok(Vec::new()), api::check(workspace, &directory)],
+        Err(error) => [Err(error), Err(anyhow!("not checked, because rustdoc failed"))],
+    };
+
+    let checks = ["documentation", "public API"].into_iter().zip(outcomes);
+    checks.filter_map(|(name, outcome)| (!report(name, outcome)).then_some(name)).collect()
+}
+
+/// Runs rustdoc with its warnings denied, and returns the directory of the JSON files.
+fn document(workspace: &Workspace) -> Result<Utf8PathBuf> {
+    let output = workspace.target.join("api-check");
+    let mut command = rustdoc::command(workspace, &output, "--deny warnings")?;
+    command.args(["--quiet", "--bin", "xtask", "--bin", "e2d-bench"]).args(is_ci().then_some("--locked"));
+
+    program::run(&mut command)?;
+    Ok(output.join("doc"))
 }
 
 /// Returns a cargo command for the whole workspace, with `--locked` in CI.

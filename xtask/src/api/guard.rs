@@ -1,4 +1,4 @@
-//! Writes the code that uses each public item as strictly as a caller can.
+//! Writes the code that uses each public item as strictly as a caller can. `recorded.rs` reads that code back.
 
 use super::index::{Index, Item, list, tagged, text};
 use super::syntax::{Generics, Syntax, enclose, is_complete, is_lifetime};
@@ -177,9 +177,7 @@ fn arms(syntax: Syntax<'_>, item: Item<'_>, path: &str) -> Vec<String> {
 /// Matches a struct or a variant, and checks the types of its fields. There is a `..` only if callers need one.
 fn arm(syntax: Syntax<'_>, item: Item<'_>, path: &str) -> String {
     let (kind, shape) = tagged(&item.inner()["kind"]);
-    let ids = if kind == "tuple" { shape } else { &shape["fields"] };
-    let fields = item.children(ids);
-    let has_private_fields = shape["has_stripped_fields"] == true || fields.len() < list(ids).len();
+    let fields = item.fields();
 
     let mut positional = Vec::new();
     let mut named = Vec::new();
@@ -192,7 +190,7 @@ fn arm(syntax: Syntax<'_>, item: Item<'_>, path: &str) -> String {
         checks.extend(unexported_fields(syntax, *field, &format!("f{position}")));
     }
 
-    let pattern = if has_private_fields || item.is_non_exhaustive() {
+    let pattern = if item.has_private_fields() || item.is_non_exhaustive() {
         format!("{path} {{ {}.. }}", enclose("", &named.join(", "), ", "))
     } else if kind == "tuple" {
         format!("{path}({})", positional.join(", "))

@@ -50,6 +50,21 @@ impl<'a> Item<'a> {
         list(&self.json["attrs"]).iter().any(|attribute| attribute == "non_exhaustive")
     }
 
+    /// Returns the public fields of a struct or a variant.
+    pub(super) fn fields(self) -> Vec<Self> {
+        self.children(self.field_ids())
+    }
+
+    pub(super) fn has_private_fields(self) -> bool {
+        let shape = tagged(&self.inner()["kind"]).1;
+        shape["has_stripped_fields"] == true || self.fields().len() < list(self.field_ids()).len()
+    }
+
+    fn field_ids(self) -> &'a Value {
+        let (kind, shape) = tagged(&self.inner()["kind"]);
+        if kind == "tuple" { shape } else { &shape["fields"] }
+    }
+
     /// Returns the public items among a list of IDs.
     pub(super) fn children(self, ids: &Value) -> Vec<Self> {
         list(ids).iter().filter_map(|id| Self::find(self.document, id)).collect()

@@ -61,6 +61,11 @@ pub(crate) fn document_sample(internal: &str, sample: &str) -> Result<Crates> {
     })
 }
 
+/// Returns the release file of `sample`.
+pub(crate) fn record_sample(internal: &str, sample: &str) -> Result<String> {
+    guard::render(&Index::new(&document_sample(internal, sample)?)?, "abc1234")
+}
+
 #[test]
 fn the_guard_follows_reexports_into_an_internal_crate() -> Result<()> {
     let internal = "
@@ -68,9 +73,8 @@ fn the_guard_follows_reexports_into_an_internal_crate() -> Result<()> {
         pub use deep::Moved;
         pub struct Args { pub flag: bool }
     ";
-    let crates = document_sample(internal, "pub use internal::Moved; pub enum Verb { Run(internal::Args) }")?;
 
-    let guard = guard::render(&Index::new(&crates)?, "abc1234")?;
+    let guard = record_sample(internal, "pub use internal::Moved; pub enum Verb { Run(internal::Args) }")?;
 
     assert!(guard.contains("<sample::Moved>::method()"), "{guard}");
     assert!(guard.contains("let _: *const bool = &f0.flag;"), "{guard}");
@@ -83,8 +87,7 @@ fn the_guard_rejects_breaks_and_accepts_additions() -> Result<()> {
     let temporary = tempfile::tempdir()?;
     let directory = Utf8Path::from_path(temporary.path()).context("the path is not UTF-8")?;
 
-    let crates = document_sample("", RELEASED)?;
-    fs_err::write(directory.join("guard.rs"), guard::render(&Index::new(&crates)?, "abc1234")?)?;
+    fs_err::write(directory.join("guard.rs"), record_sample("", RELEASED)?)?;
     let compile_against = |source: &str| {
         fs_err::write(directory.join("sample.rs"), source).unwrap();
         tool("rustc", directory, "--emit=metadata sample.rs").unwrap();
