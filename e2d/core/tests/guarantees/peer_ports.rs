@@ -31,6 +31,14 @@ fn with_spare(mut world: World) -> World {
     world
 }
 
+/// The leader saves a new member before it makes any other decision. Without a store, that is one write to its disk.
+fn with_learner_saved(mut world: World) -> World {
+    world.policy.has_store = false;
+    let Some(Action::Recall(saved)) = plan::plan(&world).node else { panic!("the leader does not save the learner") };
+    world.recall = *saved;
+    world
+}
+
 fn removal(world: &World) -> Option<MemberId> {
     match learner::consider(world) {
         Verdict::Act(Action::Remove(evidence)) => Some(evidence.subject().member),
@@ -46,9 +54,7 @@ fn is_reported(world: &World) -> bool {
 fn a_blocked_port_is_reported_until_a_connection_succeeds() {
     assert_eq!(peer_port::blocked_learner(&blocked_for(5)), None);
 
-    let mut world = blocked_for(15);
-    // Otherwise the leader first records the learner in the store.
-    world.policy.has_store = false;
+    let mut world = with_learner_saved(blocked_for(15));
     assert_eq!(peer_port::blocked_learner(&world).map(|(learner, _)| learner.id), Some(LEARNER));
     assert!(is_reported(&world));
 
