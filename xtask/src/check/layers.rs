@@ -41,7 +41,7 @@ fn layer(dir: &str) -> Option<Layer> {
         | "control-plane/stack"
         | "control-plane/undo"
         | "control-plane/netns" => Layer::Library,
-        "control-plane/cli" | "control-plane/runtime" => Layer::Internal,
+        "e2d/cli" | "e2d/runtime" | "control-plane/cli" | "control-plane/runtime" => Layer::Internal,
         "e2d/daemon" | "control-plane" => Layer::Binary,
         "xtask" => Layer::Xtask,
         _ if dir == "e2d/fuzz" || dir.starts_with("tests/") => Layer::Test,

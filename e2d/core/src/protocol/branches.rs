@@ -257,7 +257,7 @@ pub(crate) fn replacement_record(world: &World) -> Option<NewBranch> {
 
 /// Returns whether a restore cannot tell which of the store's histories is live, so that an operator has to choose.
 #[must_use]
-pub fn is_record_missing(world: &World) -> bool {
+pub(crate) fn is_record_missing(world: &World) -> bool {
     world.extension().lacks_branch_record
 }
 
