@@ -1,8 +1,8 @@
 //! The backup engine: snapshots, deltas and their packs, verification, the audit, pruning, drills and the replica.
 //!
 //! The engine schedules nothing. A driver, `run` or `agent`, keeps a `World` and asks the core for a plan. It applies
-//! the planned actions with the methods of [`Engine`], and steers the background tasks through `watch` channels. It
-//! passes their reports to [`progress`] and [`health`], which update the world and the status.
+//! the planned actions with the methods of `Engine`, and steers the background tasks through `watch` channels. It
+//! passes their reports to `progress` and `health`, which update the world and the status.
 
 pub(crate) mod allocator;
 pub(crate) mod audit;

@@ -1,6 +1,6 @@
 //! Node and cluster status: collect, assess, render.
 //!
-//! [`live`] builds a `StatusReply` in the daemon, and [`offline`] builds one from disk when the daemon is down.
+//! `live` builds a `StatusReply` in the daemon, and `offline` builds one from disk when the daemon is down.
 //! [`health`] and [`render`] are pure functions of that reply.
 
 mod advice;

@@ -1,6 +1,6 @@
 //! The decision log: one JSON line per action, wait or operator request, rotated by size.
 //!
-//! [`Note`]s between the entries let `e2d why` and the status page show durations and names. Other readers, including
+//! Notes between the entries let `e2d why` and the status page show durations and names. Other readers, including
 //! older versions, skip them.
 
 mod topic;
