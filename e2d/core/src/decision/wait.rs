@@ -82,6 +82,20 @@ impl Wait {
         format!("{code:?}")
     }
 
+    /// Returns what the wait is about. Two waits with the same code and subject are the same wait, which is logged once.
+    #[must_use]
+    pub fn subject(&self) -> String {
+        match self {
+            Self::Reason(reason) => reason.subject(),
+            Self::NameUnconfirmed { reason, .. }
+            | Self::PeerPortBlocked { reason, .. }
+            | Self::BranchRecordMissing { reason } => format!("{} {}", reason.code(), reason.subject()),
+            Self::Backoff { .. } => String::new(),
+            // These messages have no countdown or error text.
+            _ => self.to_string(),
+        }
+    }
+
     /// Returns the nearest released reason, for the callers of the released planner and the metrics' labels.
     #[must_use]
     pub fn released(&self) -> Reason {

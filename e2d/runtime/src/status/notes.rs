@@ -1,28 +1,26 @@
 //! Decides which notes the daemon adds to its decision log. Does no I/O.
 
 use crate::node::journal::Note;
-use e2d_core::base::code::Code;
 use e2d_core::base::id::MemberId;
-use e2d_core::decision::report::Report;
+use e2d_core::decision::wait::Blocked;
 use e2d_core::observe::World;
-use e2d_core::plan::Verdict;
 use std::collections::BTreeSet;
 
 /// What the previous notes were based on.
 #[derive(Default)]
 pub(crate) struct Notes {
-    /// `None` before the first plan.
-    waits: Option<Vec<Code>>,
+    /// The reason codes of the last plan's waits, or `None` before the first plan.
+    waits: Option<Vec<String>>,
     was_leader: bool,
     members: BTreeSet<(MemberId, String)>,
 }
 
 impl Notes {
-    /// Returns the notes to write before the waits of `report`.
-    pub(crate) fn next(&mut self, world: &World, report: &Report, has_plan_changed: bool) -> Vec<Note> {
+    /// Returns the notes to write before the waits in `blocked`.
+    pub(crate) fn next(&mut self, world: &World, blocked: &[Blocked], has_plan_changed: bool) -> Vec<Note> {
         let mut notes = self.changed_members(world);
         if has_plan_changed {
-            notes.extend(self.end_waits(world, report));
+            notes.extend(self.end_waits(world, blocked));
         }
         notes
     }
@@ -38,11 +36,8 @@ impl Notes {
         changed.map(|(id, name)| Note::Member { id: id.to_string(), name: name.clone() }).collect()
     }
 
-    fn end_waits(&mut self, world: &World, report: &Report) -> Option<Note> {
-        let mut waits = report.lines.iter().filter_map(|line| match &line.verdict {
-            Verdict::Wait(reason) => Some(reason.code()),
-            _ => None,
-        });
+    fn end_waits(&mut self, world: &World, blocked: &[Blocked]) -> Option<Note> {
+        let mut waits = blocked.iter().map(|blocked| blocked.wait.code());
         let lost_leadership = self.was_leader && !world.leads();
         self.was_leader = world.leads();
 

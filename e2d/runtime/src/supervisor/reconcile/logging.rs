@@ -7,7 +7,6 @@ use crate::proto::StatusReply;
 use crate::status::notes::Notes;
 use crate::status::stall::{Stall, StallTimer};
 use camino::Utf8Path;
-use e2d_core::base::code::Code as CoreCode;
 use e2d_core::decision::action::Kind;
 use e2d_core::decision::report::{Line, Report};
 use e2d_core::decision::wait::Blocked;
@@ -36,21 +35,23 @@ impl DecisionLog {
     }
 }
 
-/// A verdict without its countdowns, counts and error text.
+/// An action or a wait, without its countdowns, counts and error text.
 #[derive(Debug, PartialEq, Eq)]
 enum Summary {
-    Idle,
-    Wait { code: CoreCode, subject: String },
+    Wait { code: String, subject: String },
     Act(Kind),
 }
 
-fn summarize(line: &Line) -> (&'static str, Summary) {
-    let summary = match &line.verdict {
-        Verdict::Idle => Summary::Idle,
-        Verdict::Wait(reason) => Summary::Wait { code: reason.code(), subject: reason.subject() },
-        Verdict::Act(action) => Summary::Act(action.kind()),
-    };
-    (line.decision, summary)
+fn summarize(report: &Report, blocked: &[Blocked]) -> Vec<(&'static str, Summary)> {
+    let actions = report.lines.iter().filter_map(|Line { decision, verdict }| match verdict {
+        Verdict::Act(action) => Some((*decision, Summary::Act(action.kind()))),
+        Verdict::Idle | Verdict::Wait(_) => None,
+    });
+    let waits = blocked.iter().map(|Blocked { decision, wait, .. }| {
+        (*decision, Summary::Wait { code: wait.code(), subject: wait.subject() })
+    });
+
+    actions.chain(waits).collect()
 }
 
 impl Reconciler {
@@ -93,9 +94,9 @@ impl Reconciler {
 
     /// Logs the plan's waits if its summary has changed.
     pub(super) fn log_waits(&mut self, report: &Report, blocked: &[Blocked]) {
-        let plan: Vec<_> = report.lines.iter().map(summarize).collect();
+        let plan = summarize(report, blocked);
         let has_changed = plan != self.log.last_plan;
-        for note in self.log.notes.next(&self.world, report, has_changed) {
+        for note in self.log.notes.next(&self.world, blocked, has_changed) {
             // A note only aids display, and `record` reports an unwritable log.
             let _ = tokio::task::block_in_place(|| self.log.journal.append_note(note));
         }
@@ -119,13 +120,41 @@ mod tests {
     use super::*;
     use e2d_core::base::id::MemberId;
     use e2d_core::decision::reason::Reason;
+    use e2d_core::decision::wait::Wait;
+    use e2d_core::state::node_details::BootstrapVeto;
+
+    fn summary_of(wait: impl Into<Wait>) -> Vec<(&'static str, Summary)> {
+        summarize(&Report::default(), &[Blocked::new("promote", wait.into())])
+    }
+
+    fn lag(member: u64, behind: u64) -> Reason {
+        Reason::CatchingUp { member: MemberId(member), behind }
+    }
 
     #[test]
     fn wait_summary_changes_only_with_code_or_subject() {
-        let wait = |reason| summarize(&Line { decision: "promote", verdict: Verdict::Wait(reason) });
-        let lag = |member, behind| wait(Reason::CatchingUp { member: MemberId(member), behind });
-        assert_eq!(lag(1, 500), lag(1, 20));
-        assert_ne!(lag(1, 500), lag(2, 500));
-        assert_ne!(lag(1, 500), wait(Reason::Alive(MemberId(1))));
+        assert_eq!(summary_of(lag(1, 500)), summary_of(lag(1, 20)));
+        assert_ne!(summary_of(lag(1, 500)), summary_of(lag(2, 500)));
+        assert_ne!(summary_of(lag(1, 500)), summary_of(Reason::Alive(MemberId(1))));
+    }
+
+    #[test]
+    fn waits_with_the_same_released_reason_have_different_summaries() {
+        let vetoed = |veto| summary_of(Wait::BootstrapVetoed { peer: None, veto });
+        assert_ne!(vetoed(BootstrapVeto::ReplicaUnread), vetoed(BootstrapVeto::ReplicaInUse));
+
+        let ambiguous = Wait::NamesAmbiguous { obstacle: "a.etcd and b.etcd share an address".into() };
+        assert_ne!(summary_of(ambiguous), summary_of(Reason::Settling));
+    }
+
+    #[test]
+    fn a_blocked_port_is_a_new_wait_but_another_error_is_not() {
+        let blocked = |behind, error: &str| {
+            let reason = Box::new(lag(1, behind));
+            summary_of(Wait::PeerPortBlocked { reason, peer_url: "http://10.0.0.4:2380".into(), error: error.into() })
+        };
+
+        assert_ne!(blocked(500, "refused"), summary_of(lag(1, 500)));
+        assert_eq!(blocked(500, "refused"), blocked(20, "timed out"));
     }
 }
