@@ -297,7 +297,7 @@ impl Agent {
             return Some(Step::Act { decision: "operator", action: Action::Archive });
         }
 
-        self.backup_plan.lines.iter().find_map(|Line { decision, verdict }| match verdict {
+        self.backup_plan.report.lines.iter().find_map(|Line { decision, verdict }| match verdict {
             core::Verdict::Act(action) if action.kind() != Kind::Prune && is_idle(action.kind()) => {
                 Some(Step::Act { decision, action: action.clone() })
             }

@@ -8,9 +8,8 @@ use crate::{Checkpoint, HashRound, Problem, Report};
 use e2d_core::base::id::{ClusterId, Epoch, MemberId, NodeId, Nonce, Revision};
 use e2d_core::base::time::Moment;
 use e2d_core::decision::action::Kind;
-use e2d_core::decision::report;
 use e2d_core::observe::{AgentRole, BackupComparison, Gate, LocalNode, Policy, Process, Seen, StoredBranches, World};
-use e2d_core::plan::deltas;
+use e2d_core::plan::{BackupSchedule, deltas};
 use e2d_core::protocol::audit;
 use e2d_core::protocol::backlog::Backlog;
 use e2d_core::state::branches::Branch;
@@ -41,7 +40,7 @@ pub struct Agent {
     /// The input of the core's plan. It shows the connected member as the local etcd.
     pub world: World,
     /// The core's last plan.
-    pub(crate) backup_plan: report::Report,
+    pub(crate) backup_plan: BackupSchedule,
     pub(crate) election: Election,
 
     pub(crate) connection: Option<Connection>,
@@ -211,7 +210,7 @@ impl Agent {
 
         Self {
             world,
-            backup_plan: report::Report::default(),
+            backup_plan: BackupSchedule::default(),
             election: Election::new(settings.node, settings.name.clone(), settings.is_metered),
             connection: None,
             disconnected_at: now,
@@ -242,7 +241,7 @@ impl Agent {
     }
 
     #[must_use]
-    pub fn backup_plan(&self) -> &report::Report {
+    pub fn backup_plan(&self) -> &BackupSchedule {
         &self.backup_plan
     }
 

@@ -183,6 +183,15 @@ pub struct Schedule {
     pub blocked: Vec<Blocked>,
 }
 
+/// What an agent plans.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct BackupSchedule {
+    pub report: Report,
+    /// The true cause of each wait in the report, in the same order.
+    pub blocked: Vec<Blocked>,
+}
+
 /// Plans everything, for a driver that has called [`World::enable_branches`].
 #[must_use]
 pub fn schedule(world: &World) -> Schedule {
@@ -197,8 +206,12 @@ pub fn schedule(world: &World) -> Schedule {
     }
 
     let (plan, blocked) = run_tracks(world);
+    Schedule { plan, step, waits, blocked: with_causes(world, blocked) }
+}
+
+fn with_causes(world: &World, blocked: Vec<Blocked>) -> Vec<Blocked> {
     let explain = |Blocked { decision, wait }| Blocked { decision, wait: causes::add_cause(world, wait) };
-    Schedule { plan, step, waits, blocked: blocked.into_iter().map(explain).collect() }
+    blocked.into_iter().map(explain).collect()
 }
 
 /// Plans the next action of each track, and the node state to gossip.
@@ -244,13 +257,20 @@ fn run_tracks(world: &World) -> (Plan, Vec<Blocked>) {
 
 /// Plans only snapshots, pruning and drills, for an agent. None of those actions changes etcd.
 #[must_use]
-pub fn plan_backups(world: &World) -> Report {
+pub fn schedule_backups(world: &World) -> BackupSchedule {
     let mut pass = Pass::default();
     if run_track(world, BACKUP, &mut pass).is_none() {
         run_track(world, PRUNE, &mut pass);
     }
     run_track(world, DRILL, &mut pass);
-    Report { lines: pass.lines }
+
+    BackupSchedule { report: Report { lines: pass.lines }, blocked: with_causes(world, pass.blocked) }
+}
+
+/// Returns the report of [`schedule_backups`], in which each wait is its nearest released reason.
+#[must_use]
+pub fn plan_backups(world: &World) -> Report {
+    schedule_backups(world).report
 }
 
 fn run_track(world: &World, decisions: &[Decision], pass: &mut Pass) -> Option<Action> {

@@ -8,7 +8,7 @@ use crate::state::{Agent, Opening, Session, Start, Task, UnfinishedSnapshot, Wor
 use crate::{HashRound, Report, Rival};
 use e2d_core::decision::action::Kind;
 use e2d_core::observe::AgentRole;
-use e2d_core::plan::{self as core, plan_backups};
+use e2d_core::plan::{self as core, schedule_backups};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -25,7 +25,7 @@ impl Agent {
         self.world.observe_agent_role(if writes { AgentRole::Writer } else { AgentRole::Standby });
         self.world.policy.drill_interval = if can_drill { self.settings.policy.drill_interval } else { Duration::ZERO };
         self.world.track_first_snapshot();
-        self.backup_plan = plan_backups(&self.world);
+        self.backup_plan = schedule_backups(&self.world);
 
         self.track_backlog();
         if self.other_writer().is_some() || (writes && !self.wants_snapshot()) {
@@ -70,7 +70,7 @@ impl Agent {
     }
 
     fn wants_snapshot(&self) -> bool {
-        let is_planned = self.backup_plan.lines.iter().any(|line| match &line.verdict {
+        let is_planned = self.backup_plan.report.lines.iter().any(|line| match &line.verdict {
             core::Verdict::Act(action) => action.kind() == Kind::Archive,
             _ => self.world.failures.contains_key(&Kind::Archive),
         });

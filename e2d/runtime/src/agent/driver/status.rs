@@ -9,8 +9,6 @@ use crate::status::proof::Proof;
 use crate::status::{health, live};
 use e2d_agent::{Code, Problem};
 use e2d_core::base::id::Epoch;
-use e2d_core::decision::wait::Blocked;
-use e2d_core::plan::Verdict;
 use std::sync::Arc;
 use tokio::time::Instant;
 
@@ -55,15 +53,10 @@ impl Driver {
         let mut degraded = engine.degraded.conditions();
         degraded.extend(agent.problems().into_iter().chain(self.key_problem.clone()).map(condition));
 
-        let blocked = agent.backup_plan().lines.iter().filter_map(|line| match &line.verdict {
-            Verdict::Wait(reason) => Some(Blocked::new(line.decision, reason.clone().into())),
-            _ => None,
-        });
-        let blocked: Vec<Blocked> = blocked.collect();
-
+        let plan = agent.backup_plan();
         let daemon = live::Daemon {
             config: None,
-            blocked: &blocked,
+            blocked: &plan.blocked,
             waits: &[],
             etcd_version: self.etcd_version.clone(),
             store_url: Some(engine.store.describe()),
@@ -77,7 +70,7 @@ impl Driver {
             leader: agent.other_writer().map(|writer| writer.name.to_owned()).unwrap_or_default(),
             members_wanted: 0,
             advice: self.advice(),
-            ..live::collect(daemon, &agent.world, agent.backup_plan(), &self.numbers)
+            ..live::collect(daemon, &agent.world, &plan.report, &self.numbers)
         };
         let is_writer = agent.election().term().is_some();
         status.mark_as_agent(if is_writer { AgentRole::Writer } else { AgentRole::Standby });
