@@ -151,7 +151,9 @@ impl<'a> Index<'a> {
                 self.visit(item, &path)?;
             } else {
                 let definition = definition(item.document, &item.json["id"]);
-                let definition = definition.with_context(|| format!("cannot find the definition of {path}"))?;
+                let definition = definition.with_context(|| {
+                    format!("cannot find the definition of {path}; export items by name, not with `extern crate`")
+                })?;
                 self.paths.entry(definition).or_default().push(path);
             }
         }
@@ -172,7 +174,12 @@ impl<'a> Index<'a> {
             let inner = child.inner();
             match child.kind() {
                 "use" if inner["is_glob"] == true => {
-                    let source = self.target(child).with_context(|| format!("cannot list {}", inner["source"]))?;
+                    let source = self.target(child).with_context(|| {
+                        let (module, source) = (parent.name(), text(&inner["source"]));
+                        format!(
+                            "cannot list the items of `pub use {source}::*` in module {module}; export them by name"
+                        )
+                    })?;
                     globbed.extend(self.exports(source)?);
                 }
                 "use" => named.push((identifier(text(&inner["name"])), self.target(child))),
