@@ -131,6 +131,13 @@ fn a_cluster_is_rebuilt_in_the_region_of_its_replica() -> Result<()> {
     assert_eq!(password.trim(), "made-up");
     check_credentials(&account, &token)?;
     ensure!(!account.kubectl(&["get", "nodes", "--show-labels"])?.contains("us-east-1"));
+
+    // The node controller records the region of each Node's instance, and forgets a deleted Node at its next sweep.
+    wait_for(Duration::from_mins(1), "the node controller's record", || {
+        let record = account.kubectl(&["get", "configmap", "node-controller", "-n", "kube-system", "-o", "yaml"])?;
+        ensure!(!record.contains("us-east-1"), "{record}");
+        Ok(())
+    })?;
     let addons = account.kubectl(&["get", "deployments,daemonsets,serviceaccounts,configmaps", "-A", "-o", "yaml"])?;
     let outdated: Vec<_> = addons.lines().filter(|line| line.contains("us-east-1")).collect();
     ensure!(addons.contains(REPLICA_REGION) && outdated.is_empty(), "add-ons refer to the lost region: {outdated:#?}");
