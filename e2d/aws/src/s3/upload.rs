@@ -10,7 +10,7 @@ use super::error::{GET, PUT, read_error, write_error};
 use super::pacing::Pacing;
 use super::{S3Store, Sse};
 use crate::connect::{request_timeouts, response_timeout};
-use crate::retry::{is_transient, retry_transient};
+use crate::retry::{is_transient, retry_transient, status};
 use aws_sdk_s3::Client;
 use aws_sdk_s3::config::{Config, RequestChecksumCalculation, StalledStreamProtectionConfig};
 use aws_sdk_s3::primitives::ByteStream;
@@ -151,7 +151,14 @@ impl Target {
     async fn abort(self) {
         let abort = self.client.abort_multipart_upload().bucket(&self.bucket).key(&self.key).upload_id(&self.id);
         let aborted = tokio::time::timeout(ABORT_TIMEOUT, retry_transient(is_transient, || abort.clone().send())).await;
-        if !matches!(aborted, Ok(Ok(_))) {
+
+        let has_no_parts = match aborted {
+            Ok(Ok(_)) => true,
+            // The upload was completed just as it was cancelled, or an earlier attempt has aborted it.
+            Ok(Err(error)) => status(&error) == Some(404),
+            Err(_) => false,
+        };
+        if !has_no_parts {
             let needs = "s3:AbortMultipartUpload";
             tracing::warn!(
                 reason = %Code::PartialUploadLeft,
