@@ -17,9 +17,11 @@ mod download;
 mod error;
 mod lifecycle;
 mod pacing;
+mod probes;
 mod request;
 mod sse;
 mod upload;
+mod versions;
 
 pub use bucket::{Bucket, InvalidBucket};
 pub use error::remedy;
@@ -29,7 +31,9 @@ use crate::AwsOptions;
 use crate::connect::{Connection, ResolvedConfig, request_timeouts, response_timeout};
 use aws_sdk_s3::Client;
 use aws_sdk_s3::config::{Builder, Config};
+use aws_sdk_s3::operation::put_object::builders::PutObjectFluentBuilder;
 use aws_sdk_s3::primitives::ByteStream;
+use aws_sdk_s3::types::ObjectStorageClass;
 use e2d_aws_http::{S3Settings, for_service};
 use e2d_backup::store::{
     BoxFuture, Condition, Disposition, Download, Entry, Key, LIST_LIMIT, Object, Page, Prefix, RuleMode, RuleReport,
@@ -157,11 +161,7 @@ impl S3Store {
     async fn put_once(&self, key: &str, bytes: &[u8], condition: &Condition) -> Result<Version, StoreError> {
         let url = || self.url(key);
         let put = |s3: Client| {
-            let put = s3.put_object().bucket(&self.bucket.name).key(self.full_key(key));
-            let put = match self.sse.clone() {
-                Some(Sse { algorithm, key }) => put.server_side_encryption(algorithm).set_ssekms_key_id(key),
-                None => put,
-            };
+            let put = self.encrypted(s3.put_object().bucket(&self.bucket.name).key(self.full_key(key)));
             let put = match condition {
                 Condition::Absent => put.if_none_match("*"),
                 Condition::Matches(version) => put.if_match(&version.0),
@@ -172,6 +172,14 @@ impl S3Store {
         let action = if *condition == Condition::Absent { PUT } else { REPLACE };
         let put = self.send_once(put).await.map_err(|error| write_error(action, url(), error))?;
         put.e_tag.map(Version).ok_or_else(|| missing_etag(url()))
+    }
+
+    /// Adds the configured server-side encryption to a request.
+    fn encrypted(&self, put: PutObjectFluentBuilder) -> PutObjectFluentBuilder {
+        match self.sse.clone() {
+            Some(Sse { algorithm, key }) => put.server_side_encryption(algorithm).set_ssekms_key_id(key),
+            None => put,
+        }
     }
 
     async fn delete_object(&self, key: &str) -> Result<(), StoreError> {
@@ -261,7 +269,10 @@ impl Store for S3Store {
                     let key = key.strip_prefix(&self.bucket.prefix)?;
                     let size_bytes = object.size.unwrap_or_default().unsigned_abs();
                     // The stamp lets callers detect a changed object without reading it.
-                    let stamp = Stamp::of(format!("{size_bytes} {:?}", object.e_tag).as_bytes());
+                    let stamp = match object.storage_class {
+                        Some(ObjectStorageClass::Glacier | ObjectStorageClass::DeepArchive) => Stamp::ARCHIVED,
+                        _ => Stamp::of(format!("{size_bytes} {:?}", object.e_tag).as_bytes()),
+                    };
                     Some(Entry { key: Key::new(key).ok()?, size_bytes, stamp })
                 };
                 let mut entries: Vec<Entry> = response.contents().iter().filter_map(to_entry).collect();
@@ -305,7 +316,7 @@ impl Store for S3Store {
     }
 
     fn get_stream<'a>(&'a self, key: &'a Key, span: Span) -> BoxFuture<'a, Result<Option<Download>, StoreError>> {
-        Box::pin(download::start(self, key, span))
+        Box::pin(download::start(self, key, None, span))
     }
 
     fn delete<'a>(&'a self, key: &'a Key) -> BoxFuture<'a, Result<(), StoreError>> {

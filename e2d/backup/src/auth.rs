@@ -10,6 +10,7 @@ use e2d_core::base::id::{Epoch, LineageId, SnapshotId};
 use e2d_core::state::auth::{AuthRecord, AuthState};
 use std::collections::{BTreeMap, BTreeSet};
 
+pub(crate) const PREFIX: &str = "auth/";
 const MAX_BYTES: usize = 64 * 1024;
 /// Retries of a write that raced with another node's.
 const RETRIES: usize = 5;
@@ -17,7 +18,7 @@ const RETRIES: usize = 5;
 const UNKNOWN: Epoch = Epoch(u64::MAX);
 
 fn key(lineage: LineageId) -> Key {
-    Key::trusted(format!("auth/{lineage}.json"))
+    Key::trusted(format!("{PREFIX}{lineage}.json"))
 }
 
 /// Fails closed: a record that cannot be parsed means that authentication is enabled.

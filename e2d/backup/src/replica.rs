@@ -16,11 +16,13 @@ mod extent;
 mod owner;
 mod plan;
 mod snapshots;
+mod updates;
 
 pub use deltas::{DeltaCopier, Reach};
 pub use error::ReplicaError;
 pub use owner::has_backups;
 pub use plan::Plan;
+pub use updates::follow_updates;
 
 use crate::catalogue::{MAX_SNAPSHOTS, Reader};
 use crate::delta::RecentDeltas;
@@ -71,6 +73,7 @@ pub struct Route {
 impl Route {
     #[must_use]
     pub fn new(source: KeyedStore, replica: KeyedStore, keep: Rules, scratch: Utf8PathBuf) -> Arc<Self> {
+        let replica = KeyedStore { store: updates::with_updates(replica.store), ..replica };
         let auditor = Auditor::new(replica.store.clone(), replica.keys.clone());
         Arc::new(Self {
             source,
@@ -84,9 +87,6 @@ impl Route {
     }
 
     /// Copies the branch record, unless the replica's is as recent.
-    ///
-    /// Only live backups are copied, so a replica needs the record only once the source has discarded some. Until then,
-    /// one that refuses overwrites may keep an older record.
     async fn copy_branches(&self, source: &Branches) -> Result<(), StoreError> {
         let last_id = |record: &Branches| record.all().last().map(|branch| branch.id);
         if source.all().is_empty() {
@@ -98,6 +98,7 @@ impl Route {
             return Ok(());
         }
 
+        // Only live backups are copied, so a replica needs the record only once the source has discarded some.
         let has_same_forks = fork_ids(&copy.branches) == fork_ids(source);
         match branches::write(&*self.replica.store, source, copy.version.as_ref()).await {
             Err(_) if has_same_forks => Ok(()),

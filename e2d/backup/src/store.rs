@@ -97,6 +97,9 @@ pub struct Entry {
 pub struct Stamp([u8; 16]);
 
 impl Stamp {
+    /// The stamp of an object in an offline storage tier. Only a read shows whether it has been made readable again.
+    pub const ARCHIVED: Self = Self([0; 16]);
+
     /// Hashes bytes that identify one version of an object, such as S3's `ETag`.
     #[must_use]
     pub fn of(bytes: &[u8]) -> Self {

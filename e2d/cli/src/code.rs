@@ -26,6 +26,7 @@ pub(super) enum Code {
     RevisionAmbiguous,
     EpochUnavailable,
     BranchUnavailable,
+    OldVersionsUnavailable,
     RestoreIntoDataDir,
     KeyNotFound,
     KeyRestoreRefused,

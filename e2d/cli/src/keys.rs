@@ -13,7 +13,7 @@ mod usage;
 use super::exit::Failure;
 use super::output::{Format, note};
 use super::rpc;
-use super::snapshot::{Catalog, EpochFlag, StoreArgs, name_epoch, scratch_dir};
+use super::snapshot::{AsOfFlag, Catalog, EpochFlag, StoreArgs, name_epoch, scratch_dir};
 use clap::{Args, Subcommand};
 use e2d_history::History;
 use e2d_runtime::config::SiteConfig;
@@ -33,6 +33,8 @@ pub struct KeysArgs {
     store: StoreArgs,
     #[command(flatten)]
     epoch: EpochFlag,
+    #[command(flatten)]
+    as_of: AsOfFlag,
     /// Read \xNN in KEY or PREFIX as one byte, as these commands print it
     #[arg(long, global = true)]
     escaped: bool,
@@ -65,7 +67,7 @@ impl KeysArgs {
     /// Runs the command. Its temporary files have no names, so it needs no cleanup when it is interrupted.
     pub fn execute(&self) -> Result<(), Failure> {
         rpc::block_on(Box::pin(async {
-            let site = self.store.site().await?;
+            let site = self.as_of.apply(self.store.site().await?);
             let (history, scope) = &mut open(&site, self.epoch, self.command.wanted()).await?;
 
             let outcome = match &self.command {

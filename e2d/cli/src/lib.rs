@@ -60,7 +60,7 @@ pub use members::{ListMembersArgs, MembersArgs, MembersVerb, RemoveMemberArgs};
 pub use pause::PauseArgs;
 pub use pki::{
     ClientRole, GencertsArgs, Hosts, InitArgs, InspectArgs, IssueArgs, IssuerArgs, KeyType, PkiArgs, PkiVerb,
-    RenewArgs, RotateArgs, SecretsArgs, Step, VerifyArgs,
+    RenewArgs, RestoreSecretsArgs, RotateArgs, SecretsArgs, Step, VerifyArgs,
 };
 pub use plan::PlanArgs;
 pub use recover::RecoverArgs;

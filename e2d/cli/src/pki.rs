@@ -7,7 +7,7 @@ mod kube_secrets;
 mod rotate;
 mod verify;
 
-pub use backup::SecretsArgs;
+pub use backup::{RestoreSecretsArgs, SecretsArgs};
 pub use inspect::InspectArgs;
 pub use issue::{ClientRole, GencertsArgs, IssueArgs, IssuerArgs, RenewArgs, file_name};
 pub use rotate::{RotateArgs, Step};
@@ -57,7 +57,7 @@ pub enum PkiVerb {
     /// Restore missing cluster secrets from their latest backup
     #[command(after_help = "Existing files are never overwritten.\n\n\
         Example:\n  e2d pki restore secrets --snapshot-url s3://backups/prod/ --snapshot-key-file backup.key")]
-    Restore(SecretsArgs),
+    Restore(RestoreSecretsArgs),
     /// Create a cluster's keys as Kubernetes Secrets, and renew its certificates
     KubeSecrets(kube_secrets::KubeSecretsArgs),
 }
@@ -118,7 +118,7 @@ impl PkiArgs {
             PkiVerb::Inspect(args) => args.execute(now),
             PkiVerb::Verify(args) => args.execute(now),
             PkiVerb::Backup(args) => args.backup(now),
-            PkiVerb::Restore(args) => args.restore(),
+            PkiVerb::Restore(args) => args.secrets.restore(args.as_of),
             PkiVerb::KubeSecrets(args) => args.execute(),
         }
     }

@@ -8,10 +8,11 @@ mod into;
 mod preview;
 pub(super) mod source;
 
-use super::exit::Failure;
+use super::code::Code;
+use super::exit::{Exit, Failure};
 use super::member_names::MemberRef;
 use super::output::Format;
-use super::snapshot::{EpochFlag, SnapshotRef, StoreArgs, until_interrupted};
+use super::snapshot::{AsOfFlag, EpochFlag, SnapshotRef, StoreArgs, until_interrupted};
 use camino::Utf8PathBuf;
 use clap::Args;
 use e2d_core::base::id::Revision;
@@ -61,6 +62,8 @@ pub struct RestoreArgs {
     pub output: Format,
     #[command(flatten)]
     pub history: EpochFlag,
+    #[command(flatten)]
+    pub as_of: AsOfFlag,
 }
 
 /// The restore target; exactly one field is set.
@@ -75,13 +78,21 @@ pub struct RestoreTarget {
     pub cluster: bool,
 }
 
+#[derive(Debug, thiserror::Error)]
+#[error("--as-of cannot be used with --cluster, because the nodes restore the store's current objects")]
+struct OldVersionsError;
+
 impl RestoreArgs {
     /// Prints the preview, and restores if `--yes` is set.
     pub fn execute(&self) -> Result<(), Failure> {
+        if self.target.cluster && self.as_of.as_of.is_some() {
+            let hint = "use --into for a copy, or start a new cluster with `e2d run --restore-as-of`";
+            return Err(Failure::with_hint(Exit::Usage, OldVersionsError, hint).reason(Code::OldVersionsUnavailable));
+        }
         let lost = MemberRef::resolve_all(&self.lost, &self.store.site)?;
 
         until_interrupted(async {
-            let site = self.store.site().await?;
+            let site = self.as_of.apply(self.store.site().await?);
             let catalog = Box::pin(self.selector().open(&site, self.history)).await?;
             match &self.target.into {
                 Some(dir) => into::restore(self, &site, &catalog, dir).await,

@@ -1,5 +1,6 @@
 //! `e2d snapshot`: arguments and dispatch of the backup commands.
 
+mod as_of;
 mod catalog;
 mod copy;
 mod delete_branch;
@@ -15,9 +16,12 @@ mod prune;
 mod rewrap;
 mod save;
 mod save_file;
+mod start_afresh;
 mod verbs;
 mod verify;
+mod versions;
 
+pub(super) use as_of::{AsOfFlag, open_for_reading};
 pub(super) use catalog::{Catalog, exit_of, open, short_id, store_failure};
 pub use copy::CopyArgs;
 use delete_epoch::DeleteEpoch;
@@ -221,7 +225,7 @@ impl SnapshotArgs {
 
         until_interrupted(async {
             // The node's settings, including its backup store and master keys.
-            let site = self.store.site().await?;
+            let site = self.verb.as_of().apply(self.store.site().await?);
 
             match &self.verb {
                 SnapshotVerb::Save(args) => match &args.file {
@@ -263,6 +267,8 @@ impl SnapshotArgs {
                 }
                 SnapshotVerb::Rewrap(_) => Box::pin(rewrap::rewrap_all(&self.store.site, site, self.output)).await,
                 SnapshotVerb::Copy(args) => Box::pin(args.copy(&self.store.site, &site, self.output)).await,
+                SnapshotVerb::Versions => Box::pin(versions::show(&self.store, &site, self.output)).await,
+                SnapshotVerb::StartAfresh(args) => args.run(&self.store, &site, self.output).await,
             }
         })
     }

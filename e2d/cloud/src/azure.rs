@@ -6,11 +6,12 @@ mod upload;
 
 use crate::failure::{Failure, Kind, Rejection};
 use crate::http::{self, Draft, Http, Payload, escape};
-use crate::service::{Convert, ListQuery, Listing, Service};
+use crate::service::{Convert, ListQuery, Listing, ObjectRef, Service};
 use crate::variables::Variables;
 use bytes::Bytes;
 use e2d_backup::store::{BoxFuture, Condition, StoreError, Version};
 use e2d_backup::transfer::{Parts, RangeResponse, range_header};
+use jiff::Timestamp;
 use object_store::azure::{AzureAuthorizer, AzureCredential};
 use object_store::client::{HttpRequest, HttpRequestBody};
 use reqwest::{Method, Request, Response};
@@ -38,6 +39,13 @@ impl Azure {
     fn blob(&self, method: Method, name: &str) -> Draft {
         let path: Vec<String> = name.split('/').map(escape).collect();
         Draft::new(method, format!("{}/{}", self.container_url, path.join("/")))
+    }
+
+    fn blob_version(&self, method: Method, ObjectRef { name, version }: ObjectRef<'_>) -> Draft {
+        match version {
+            Some(id) => self.blob(method, name).query("versionid", id).header(VERSION_HEADER, LISTING_VERSION),
+            None => self.blob(method, name),
+        }
     }
 
     /// Returns only a successful response.
@@ -108,9 +116,13 @@ fn kind(status: u16, code: &str) -> Kind {
 }
 
 impl Service for Azure {
-    fn get<'a>(&'a self, name: &'a str, range: Option<Range<u64>>) -> BoxFuture<'a, Result<RangeResponse, Failure>> {
+    fn get<'a>(
+        &'a self,
+        object: ObjectRef<'a>,
+        range: Option<Range<u64>>,
+    ) -> BoxFuture<'a, Result<RangeResponse, Failure>> {
         Box::pin(async move {
-            let mut draft = self.blob(Method::GET, name);
+            let mut draft = self.blob_version(Method::GET, object);
             if let Some(range) = range {
                 draft = draft.header("x-ms-range", range_header(&range));
             }
@@ -154,14 +166,19 @@ impl Service for Azure {
                 .query("prefix", Some(query.prefix).filter(|prefix| !prefix.is_empty()))
                 .query("startFrom", query.start.filter(|_| query.page_token.is_none()))
                 .query("marker", query.page_token)
+                .query("include", query.has_versions.then_some("versions"))
                 .query("maxresults", query.limit.to_string().as_str());
 
             listing::parse(&http::document(self.send(draft).await?).await?)
         })
     }
 
-    fn delete<'a>(&'a self, name: &'a str) -> BoxFuture<'a, Result<(), Failure>> {
-        Box::pin(async move { self.send(self.blob(Method::DELETE, name)).await.map(drop) })
+    fn delete<'a>(&'a self, object: ObjectRef<'a>) -> BoxFuture<'a, Result<(), Failure>> {
+        Box::pin(async move { self.send(self.blob_version(Method::DELETE, object)).await.map(drop) })
+    }
+
+    fn credentials_expire_at(&self) -> Option<Timestamp> {
+        self.account.expires_at
     }
 
     fn part_bytes(&self) -> Option<usize> {

@@ -1,6 +1,7 @@
 //! Why a request failed, and what that means to a caller of the store.
 
 use crate::url::CloudUrl;
+use e2d_backup::lineage;
 use e2d_backup::store::StoreError;
 use e2d_support::error::sources;
 use object_store::RetryError;
@@ -11,6 +12,8 @@ use std::fmt;
 type Cause = Box<dyn Error + Send + Sync>;
 
 const MAX_MESSAGE_CHARS: usize = 300;
+const IMMUTABLE_LINEAGE: &str = "the object is immutable; to restore these backups, pass this store as --restore-from, \
+    and set --snapshot-url to a bucket without a retention policy";
 
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum Failure {
@@ -185,7 +188,8 @@ impl Failure {
             }
             Some(Kind::Immutable) => {
                 let remedy = "use a bucket without a retention policy or hold; only a replica can have one".into();
-                StoreError::Denied { object, source: explain(self, "the object is immutable", Some(remedy)) }
+                let cause = if key == lineage::KEY { IMMUTABLE_LINEAGE } else { "the object is immutable" };
+                StoreError::Denied { object, source: explain(self, cause, Some(remedy)) }
             }
             Some(Kind::Archived) => {
                 let cause = "the blob is archived; rehydrate it, and exclude the backups from the lifecycle rule";

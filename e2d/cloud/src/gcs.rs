@@ -9,7 +9,7 @@ mod upload;
 
 use crate::failure::{Failure, Kind};
 use crate::http::{self, Draft, Http, Payload, escape};
-use crate::service::{Convert, ListQuery, Listed, Listing, Service};
+use crate::service::{Convert, Dated, ListQuery, Listed, Listing, ObjectRef, Service};
 use crate::variables::Variables;
 use bytes::Bytes;
 use credentials::Credentials;
@@ -43,12 +43,16 @@ pub(crate) struct Gcs {
 }
 
 #[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
 struct Metadata {
     name: String,
     /// The API sends 64-bit integers as strings.
     #[serde(default)]
     size: Option<String>,
     generation: String,
+    time_created: Option<String>,
+    /// When the generation stopped being current.
+    time_deleted: Option<String>,
 }
 
 /// `kind` is required, so that another document does not pass for an empty listing.
@@ -64,8 +68,16 @@ struct Objects {
 
 impl Metadata {
     fn into_listed(self) -> Result<Listed, Failure> {
+        let dated = self.dated();
         let size_bytes = self.size.map_or(Ok(0), |size| size.parse()).map_err(Failure::invalid)?;
-        Ok(Listed { name: self.name, size_bytes, version: self.generation })
+        Ok(Listed { name: self.name, size_bytes, version: self.generation, is_archived: false, dated })
+    }
+
+    fn dated(&self) -> Option<Dated> {
+        let created_at = self.time_created.as_ref()?.parse().ok()?;
+        // An emulator sends the year 1 for a generation that is current.
+        let ended_at = self.time_deleted.as_ref().and_then(|time| time.parse().ok()).filter(|time| *time >= created_at);
+        Some(Dated { id: Some(self.generation.clone()), created_at, is_current: ended_at.is_none(), ended_at })
     }
 }
 
@@ -87,8 +99,8 @@ impl Gcs {
         format!("{}/storage/v1/b/{}/o", self.endpoint, self.bucket)
     }
 
-    fn object(&self, method: Method, name: &str) -> Draft {
-        Draft::new(method, format!("{}/{}", self.objects_url(), escape(name)))
+    fn object(&self, method: Method, ObjectRef { name, version }: ObjectRef<'_>) -> Draft {
+        Draft::new(method, format!("{}/{}", self.objects_url(), escape(name))).query("generation", version)
     }
 
     fn upload_request(&self, method: Method, upload_type: &str, name: &str) -> Draft {
@@ -109,14 +121,15 @@ impl Gcs {
     }
 
     /// Sends a request about one object. A missing bucket gives the same 404 as a missing object.
-    async fn send_to_object(&self, draft: Draft) -> Result<Response, Failure> {
+    async fn send_to_object(&self, name: &str, draft: Draft) -> Result<Response, Failure> {
         let result = self.send(draft, Kind::MissingObject).await;
 
         let last_listing = *self.last_listing.lock().unwrap_or_else(PoisonError::into_inner);
         let has_bucket = last_listing.is_some_and(|time| time.elapsed() < BUCKET_PROOF_TIME);
         match result {
             Err(failure) if failure.is(Kind::MissingObject) && !has_bucket => {
-                self.list(ListQuery { limit: 1, ..ListQuery::default() }).await?;
+                // A role on a managed folder may list only inside that folder.
+                self.list(ListQuery { prefix: name, limit: 1, ..ListQuery::default() }).await?;
                 Err(failure)
             }
             Ok(response) if !response.status().is_success() => Err(rejection(response, Kind::Other).await),
@@ -137,19 +150,24 @@ async fn rejection(response: Response, not_found: Kind) -> Failure {
 }
 
 impl Service for Gcs {
-    fn get<'a>(&'a self, name: &'a str, range: Option<Range<u64>>) -> BoxFuture<'a, Result<RangeResponse, Failure>> {
+    fn get<'a>(
+        &'a self,
+        object: ObjectRef<'a>,
+        range: Option<Range<u64>>,
+    ) -> BoxFuture<'a, Result<RangeResponse, Failure>> {
         Box::pin(async move {
-            let mut draft = self.object(Method::GET, name).query("alt", "media");
+            let mut draft = self.object(Method::GET, object).query("alt", "media");
             if let Some(range) = range {
                 draft = draft.header("range", range_header(&range));
             }
-            http::range_response(self.send_to_object(draft).await?, "x-goog-generation")
+            http::range_response(self.send_to_object(object.name, draft).await?, "x-goog-generation")
         })
     }
 
     fn size_bytes<'a>(&'a self, name: &'a str) -> BoxFuture<'a, Result<u64, Failure>> {
         Box::pin(async move {
-            let metadata: Metadata = parse(self.send_to_object(self.object(Method::GET, name)).await?).await?;
+            let draft = self.object(Method::GET, ObjectRef { name, version: None });
+            let metadata: Metadata = parse(self.send_to_object(name, draft).await?).await?;
             Ok(metadata.into_listed()?.size_bytes)
         })
     }
@@ -177,8 +195,10 @@ impl Service for Gcs {
     fn list<'a>(&'a self, query: ListQuery<'a>) -> BoxFuture<'a, Result<Listing, Failure>> {
         Box::pin(async move {
             let started = Instant::now();
+            let times = if query.has_versions { ",timeCreated,timeDeleted" } else { "" };
             let draft = Draft::new(Method::GET, self.objects_url())
-                .query("fields", "kind,items(name,size,generation),nextPageToken")
+                .query("fields", format!("kind,items(name,size,generation{times}),nextPageToken").as_str())
+                .query("versions", query.has_versions.then_some("true"))
                 .query("prefix", query.prefix)
                 .query("startOffset", query.start)
                 .query("pageToken", query.page_token)
@@ -192,8 +212,8 @@ impl Service for Gcs {
         })
     }
 
-    fn delete<'a>(&'a self, name: &'a str) -> BoxFuture<'a, Result<(), Failure>> {
-        Box::pin(async move { self.send_to_object(self.object(Method::DELETE, name)).await.map(drop) })
+    fn delete<'a>(&'a self, object: ObjectRef<'a>) -> BoxFuture<'a, Result<(), Failure>> {
+        Box::pin(async move { self.send_to_object(object.name, self.object(Method::DELETE, object)).await.map(drop) })
     }
 
     fn part_bytes(&self) -> Option<usize> {

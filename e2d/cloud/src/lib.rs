@@ -18,6 +18,7 @@ mod service;
 mod store;
 mod url;
 mod variables;
+mod versions;
 
 pub use failure::remedy;
 pub use store::CloudStore;

@@ -1,11 +1,13 @@
-//! Checks that the server enforces conditional writes, and tries each permission.
+//! Checks that the server enforces conditional writes, tries each permission, and finds out what protects the objects.
 //!
 //! Both clouds enforce the conditions. An emulator, a gateway or a proxy may not, and would allow split brain (S1).
 
 use crate::failure::{Effect, Failure, Kind};
 use crate::service::unique_name;
 use crate::store::CloudStore;
-use e2d_backup::store::{Condition, Prefix, Store as _, StoreError, Version};
+use e2d_backup::store::{BoxFuture, Condition, Prefix, Store as _, StoreError, Version};
+use e2d_versions::{Deletion, Probes};
+use jiff::Timestamp;
 use std::time::Duration;
 use tokio::sync::Mutex;
 use tokio::time::Instant;
@@ -47,7 +49,7 @@ impl CloudStore {
     }
 
     async fn probe(&self) -> Result<Verdict, Failure> {
-        let key = self.create_probe().await?;
+        let (key, _) = self.create_probe().await?;
 
         let mut verdict = Ok(Verdict::Enforced);
         for condition in [Condition::Absent, Condition::Matches(Version("1".into()))] {
@@ -60,17 +62,17 @@ impl CloudStore {
         }
 
         // A failure leaves only an unused object of five bytes.
-        let _ = self.delete_object(&key).await;
+        let _ = self.delete_object(&key, None).await;
         verdict
     }
 
-    /// Returns the key of a new object. Listings omit it, because no valid key starts with a dot.
-    async fn create_probe(&self) -> Result<String, Failure> {
+    /// Returns the key and the version of a new object. Listings omit it, because no valid key starts with a dot.
+    async fn create_probe(&self) -> Result<(String, Version), Failure> {
         let create = || async {
             let key = format!(".probe-{}", unique_name());
 
             match self.put_unthrottled(&key, CONTENT, &Condition::Absent).await {
-                Ok(_) => Ok(key),
+                Ok(version) => Ok((key, version)),
                 Err(failure) if failure.is(Kind::ConditionFailed) || failure.is(Kind::MissingObject) => {
                     Err(Failure::invalid(format_args!("cannot create a new object: {failure}")))
                 }
@@ -82,14 +84,17 @@ impl CloudStore {
 
     /// Tries each kind of request that backups need. Leaves out those that need an object if it cannot create one.
     pub async fn check_permissions(&self) -> Vec<(&'static str, Result<(), StoreError>)> {
+        // A daemon starts by reading an object that may be missing, before any listing has shown that the bucket exists.
+        let missing = self.get_object(&format!(".probe-{}", unique_name()), 0).await.map(drop);
+
         let mut results = vec![("list objects", self.list(&Prefix::default(), None, 1).await.map(drop))];
         let convert = |failure| self.error(failure, "", Effect::None);
 
         match self.create_probe().await {
-            Ok(key) => results.extend([
+            Ok((key, _)) => results.extend([
                 ("write objects", Ok(())),
-                ("read objects", self.get_object(&key, CONTENT.len()).await.map(drop)),
-                ("delete objects", self.delete_object(&key).await.map_err(convert)),
+                ("read objects", self.get_object(&key, CONTENT.len()).await.map(drop).and(missing)),
+                ("delete objects", self.delete_object(&key, None).await.map_err(convert)),
             ]),
             Err(failure) => results.push(("write objects", Err(convert(failure)))),
         }
@@ -97,7 +102,53 @@ impl CloudStore {
     }
 }
 
+impl Probes for CloudStore {
+    fn try_replacement(&self) -> BoxFuture<'_, Result<Option<StoreError>, StoreError>> {
+        Box::pin(async move {
+            let convert = |failure| self.error(failure, "", Effect::None);
+            let (key, version) = self.create_probe().await.map_err(convert)?;
+            let replaced = self.put_unthrottled(&key, CONTENT, &Condition::Matches(version)).await;
+
+            let _ = self.delete_object(&key, None).await;
+            match replaced {
+                Ok(_) => Ok(None),
+                Err(refusal) if is_refusal(&refusal) => Ok(Some(convert(refusal))),
+                Err(failure) => Err(convert(failure)),
+            }
+        })
+    }
+
+    fn try_deletion(&self) -> BoxFuture<'_, Result<Deletion, StoreError>> {
+        let deletion = async move {
+            let (key, _) = self.create_probe().await?;
+            match self.delete_object(&key, None).await {
+                Err(failure) if failure.is(Kind::Immutable) => return Ok(Deletion::Immutable),
+                Err(failure) if failure.is(Kind::Forbidden) => return Ok(Deletion::Refused),
+                deleted => deleted?,
+            }
+
+            let listing = self.list_all_versions(&key, None, None).await?;
+            let Some(id) = listing.objects.into_iter().find_map(|object| object.dated?.id) else {
+                return Ok(Deletion::Permanent);
+            };
+            match self.delete_object(&key, Some(&id)).await {
+                Err(failure) if is_refusal(&failure) => Ok(Deletion::Recoverable),
+                purged => purged.map(|()| Deletion::Purgeable),
+            }
+        };
+        Box::pin(async move { deletion.await.map_err(|failure| self.error(failure, "", Effect::None)) })
+    }
+
+    fn credentials_expire_at(&self) -> Option<Timestamp> {
+        self.connection.service().ok()?.credentials_expire_at()
+    }
+}
+
+fn is_refusal(failure: &Failure) -> bool {
+    matches!(failure.kind(), Some(Kind::Forbidden | Kind::Immutable))
+}
+
 /// A replica's bucket can be immutable, and its credentials may only create objects.
 fn prevents_overwriting(failure: &Failure) -> bool {
-    matches!(failure.kind(), Some(Kind::ConditionFailed | Kind::Forbidden | Kind::Immutable))
+    failure.is(Kind::ConditionFailed) || is_refusal(failure)
 }

@@ -6,7 +6,7 @@ use crate::connection::Connection;
 use crate::failure::{Effect, Failure, Kind};
 use crate::http::{self, PARTS_ON_A_THIN_LINK, retry};
 use crate::probe::Support;
-use crate::service::{ListQuery, Listed};
+use crate::service::{ListQuery, Listed, ObjectRef};
 use crate::url::CloudUrl;
 use crate::variables::Variables;
 use backon::ConstantBuilder;
@@ -32,7 +32,7 @@ const PART_BYTES: u64 = 8 << 20;
 
 /// The backup store for an `az://` or `gs://` URL. Constructing it reads no file and sends no request.
 pub struct CloudStore {
-    connection: Arc<Connection>,
+    pub(crate) connection: Arc<Connection>,
     pub(crate) support: Support,
 }
 
@@ -53,7 +53,7 @@ impl CloudStore {
     }
 
     fn object(&self, key: &str) -> CloudObject {
-        CloudObject { connection: self.connection.clone(), key: key.to_owned() }
+        CloudObject { connection: self.connection.clone(), key: key.to_owned(), version: None }
     }
 
     pub(crate) async fn get_object(&self, key: &str, limit_bytes: usize) -> Result<Option<Object>, StoreError> {
@@ -109,10 +109,11 @@ impl CloudStore {
         *condition != Condition::Matches(Version(current))
     }
 
-    pub(crate) async fn delete_object(&self, key: &str) -> Result<(), Failure> {
-        let name = &self.connection.name(key);
+    /// Without `version`, deletes the current one.
+    pub(crate) async fn delete_object(&self, key: &str, version: Option<&str>) -> Result<(), Failure> {
+        let object = ObjectRef { name: &self.connection.name(key), version };
 
-        match retry(|| self.connection.call(|service| Box::pin(async move { service.delete(name).await }))).await {
+        match retry(|| self.connection.call(|service| Box::pin(async move { service.delete(object).await }))).await {
             Err(failure) if failure.is(Kind::MissingObject) => Ok(()),
             other => other,
         }
@@ -132,6 +133,7 @@ impl CloudStore {
                 start: start.as_deref(),
                 limit: limit + 1,
                 page_token: page_token.as_deref(),
+                has_versions: false,
             };
             let list = || self.connection.call(|service| Box::pin(async move { service.list(query).await }));
             let listing = retry(list).await?;
@@ -158,7 +160,8 @@ impl CloudStore {
     /// Returns `None` if the name is not that of a valid key.
     fn entry(&self, object: &Listed) -> Option<Entry> {
         let key = Key::new(object.name.strip_prefix(&self.connection.url.prefix)?).ok()?;
-        Some(Entry { key, size_bytes: object.size_bytes, stamp: Stamp::of(object.version.as_bytes()) })
+        let stamp = if object.is_archived { Stamp::ARCHIVED } else { Stamp::of(object.version.as_bytes()) };
+        Some(Entry { key, size_bytes: object.size_bytes, stamp })
     }
 
     async fn upload(
@@ -186,18 +189,26 @@ impl CloudStore {
         service.upload(&name, first, parts, Arc::new(move |failure, effect| object.error(failure, effect))).await
     }
 
-    async fn download(&self, key: &Key, span: Span) -> Result<Option<Download>, StoreError> {
-        let object = self.object(key.as_str());
+    /// Without `version`, reads the current one.
+    pub(crate) async fn download(
+        &self,
+        key: &Key,
+        version: Option<&str>,
+        span: Span,
+    ) -> Result<Option<Download>, StoreError> {
+        let object = CloudObject { version: version.map(str::to_owned), ..self.object(key.as_str()) };
 
         let failure = match retry(|| object.request(Some(first_range(span)))).await {
             Ok(first) => {
                 let url = object.url();
                 return first.into_download(object, span, url, &self.connection.link).map(Some);
             }
-            Err(failure) if failure.is(Kind::BeyondEnd) => match retry(|| object.size_bytes()).await {
-                Ok(size_bytes) => return Ok(Some(Download { size_bytes, body: Box::new(tokio::io::empty()) })),
-                Err(failure) => failure,
-            },
+            Err(failure) if failure.is(Kind::BeyondEnd) && version.is_none() => {
+                match retry(|| object.size_bytes()).await {
+                    Ok(size_bytes) => return Ok(Some(Download { size_bytes, body: Box::new(tokio::io::empty()) })),
+                    Err(failure) => failure,
+                }
+            }
             Err(failure) => failure,
         };
 
@@ -208,6 +219,7 @@ impl CloudStore {
 struct CloudObject {
     connection: Arc<Connection>,
     key: String,
+    version: Option<String>,
 }
 
 impl CloudObject {
@@ -220,8 +232,8 @@ impl CloudObject {
     }
 
     async fn request(&self, range: Option<Range<u64>>) -> Result<RangeResponse, Failure> {
-        let name = self.connection.name(&self.key);
-        self.connection.call(|service| Box::pin(async move { service.get(&name, range).await })).await
+        let object = ObjectRef { name: &self.connection.name(&self.key), version: self.version.as_deref() };
+        self.connection.call(|service| Box::pin(async move { service.get(object, range).await })).await
     }
 
     async fn size_bytes(&self) -> Result<u64, Failure> {
@@ -293,12 +305,14 @@ impl Store for CloudStore {
     }
 
     fn get_stream<'a>(&'a self, key: &'a Key, span: Span) -> BoxFuture<'a, Result<Option<Download>, StoreError>> {
-        Box::pin(self.download(key, span))
+        Box::pin(self.download(key, None, span))
     }
 
     fn delete<'a>(&'a self, key: &'a Key) -> BoxFuture<'a, Result<(), StoreError>> {
         Box::pin(async move {
-            self.delete_object(key.as_str()).await.map_err(|failure| self.error(failure, key.as_str(), Effect::Write))
+            self.delete_object(key.as_str(), None)
+                .await
+                .map_err(|failure| self.error(failure, key.as_str(), Effect::Write))
         })
     }
 }

@@ -104,6 +104,8 @@ pub struct SiteConfig {
     pub data_disk: Option<Utf8PathBuf>,
     /// The backup store.
     pub store: Location,
+    /// The past time at which a command reads the backup store.
+    pub as_of: Option<jiff::Timestamp>,
     /// The AWS credentials for the backup store.
     pub aws: AwsOptions,
     /// The server-side encryption to request from S3; `None` uses the bucket's default.

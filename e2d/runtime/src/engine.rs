@@ -11,6 +11,7 @@ pub(crate) mod branch;
 pub(crate) mod bucket_rules;
 pub(crate) mod delta_writer;
 pub(crate) mod drill;
+mod emptied;
 pub(crate) mod health;
 pub mod legacy_backup;
 pub(crate) mod live_checksums;
@@ -22,6 +23,7 @@ pub(crate) mod replica;
 pub mod restore;
 pub(crate) mod restore_from;
 pub(crate) mod snapshot;
+pub(crate) mod store_risks;
 
 use crate::config::{Schedule, SiteConfig};
 use crate::status::degraded::Degraded;
@@ -114,9 +116,10 @@ impl Engine {
         })
     }
 
-    /// Starts the tasks that send no events: the check of the bucket's lifecycle rules, and the replica's copiers.
+    /// Starts the tasks that send no events: the checks of the bucket's rules and protection, and the replica's copiers.
     pub(crate) fn start(self: &Arc<Self>, tasks: &TaskTracker) {
         tasks.spawn(bucket_rules::watch(self.clone()));
+        tasks.spawn(store_risks::watch(self.clone()));
         if let Some(replica) = &self.replica {
             replica.start(self.snapshots.interval, tasks);
         }

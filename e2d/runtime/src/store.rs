@@ -1,8 +1,12 @@
 //! Opens the configured backup store and its encryption keys, and converts its results for the core.
 
 pub mod agent_store;
+pub mod audit;
+pub mod incidents;
+pub(crate) mod misuse;
 pub mod remedy;
 pub mod scope;
+pub mod versions;
 
 use crate::config::store::Location;
 use crate::config::{KeyKind, SiteConfig, StoreAccess};

@@ -4,7 +4,7 @@
 //! lifecycle rules. [`S3Server::moto`] has those and other AWS services, but accepts any signature. It runs
 //! one request at a time, which makes its conditional writes atomic.
 
-use crate::{Namespace, Parts, Process, Scratch, wait_for};
+use crate::{Namespace, Parts, Process, Scratch, run_command, wait_for};
 use anyhow::{Context, Result, ensure};
 use camino::Utf8Path;
 use std::io::{Read as _, Write as _};
@@ -60,6 +60,12 @@ impl S3Server {
         let response = send_unsigned(address, &format!("PUT /{}", Self::BUCKET))?;
         ensure!(response.starts_with("HTTP/1.1 200"), "moto failed to create the bucket: {response}");
         Ok(server)
+    }
+
+    /// Makes the bucket keep old versions. Works only on a moto server: versitygw gives a delete marker the time of the
+    /// object, and then refuses to create that key again.
+    pub fn enable_versioning(&self) -> Result<()> {
+        enable_versioning(self.address, (Self::KEY, Self::SECRET))
     }
 
     /// Creates a bucket with Object Lock, which keeps every version for a day. Works only on a moto server.
@@ -129,6 +135,17 @@ impl S3Server {
             ("AWS_SECRET_ACCESS_KEY", text(Self::SECRET)),
         ]
     }
+}
+
+/// Turns on versioning in the bucket of a server on loopback.
+pub(crate) fn enable_versioning(address: SocketAddr, (key, secret): (&str, &str)) -> Result<()> {
+    let body = r#"<VersioningConfiguration xmlns="http://s3.amazonaws.com/doc/2006-03-01/"><Status>Enabled</Status></VersioningConfiguration>"#;
+
+    let mut curl = Command::new("curl");
+    curl.args(["--silent", "--fail-with-body", "--noproxy", "*", "--request", "PUT", "--data", body]);
+    curl.args(["--aws-sigv4", "aws:amz:us-east-1:s3", "--user", &format!("{key}:{secret}")]);
+    curl.args(["--header", "x-amz-content-sha256: UNSIGNED-PAYLOAD", "--header", "content-type: application/xml"]);
+    run_command(curl.arg(format!("http://{address}/{}?versioning=", S3Server::BUCKET))).map(drop)
 }
 
 pub(crate) fn wait_for_response(server: &mut Process, address: SocketAddr, machine: Option<&Namespace>) -> Result<()> {

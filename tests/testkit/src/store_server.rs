@@ -110,6 +110,20 @@ impl StoreServer {
         }
     }
 
+    /// Makes the bucket of a server on loopback keep old versions.
+    pub fn enable_versioning(&self) -> Result<()> {
+        let response = match self.kind {
+            ServerKind::Azurite => bail!("Azurite has no versions"),
+            ServerKind::FakeGcs => {
+                let head = format!("PATCH /storage/v1/b/{BUCKET} HTTP/1.1");
+                send_raw(self.address, &head, r#"{"versioning": {"enabled": true}}"#)?
+            }
+            _ => return crate::s3::enable_versioning(self.address, (s3::KEY, s3::SECRET)),
+        };
+        ensure!(response.starts_with("HTTP/1.1 2"), "cannot turn on versioning: {response}");
+        Ok(())
+    }
+
     /// Uploads an object to an emulator of Azure or GCS, without e2d's client.
     pub fn put(&self, machine: &Namespace, name: &str, bytes: &[u8]) -> Result<()> {
         let (account, token) = (Self::AZURE_ACCOUNT, Self::AZURE_SAS);

@@ -28,6 +28,7 @@ fn layer(dir: &str) -> Option<Layer> {
         | "e2d/etcd"
         | "e2d/backup"
         | "e2d/history"
+        | "e2d/versions"
         | "e2d/aws"
         | "e2d/aws-http"
         | "e2d/cloud"
@@ -62,10 +63,11 @@ fn check_dependency(from: &str, to: &str, dev: bool) -> Result<(), String> {
         (Layer::Library, Layer::Library) => {
             matches!(
                 (from, to),
-                ("e2d/aws", "e2d/backup" | "e2d/aws-http")
+                ("e2d/aws", "e2d/backup" | "e2d/aws-http" | "e2d/versions")
                     | ("control-plane/aws", "pki" | "e2d/aws-http")
                     | ("e2d/aws-http", "pki")
-                    | ("e2d/cloud", "e2d/backup")
+                    | ("e2d/cloud", "e2d/backup" | "e2d/versions")
+                    | ("e2d/versions", "e2d/backup")
                     | ("e2d/history", "e2d/backup" | "e2d/etcd" | "e2d/terminal")
                     | ("e2d/ec2", "e2d/aws-http")
                     | ("control-plane/services", "e2d/gossip")

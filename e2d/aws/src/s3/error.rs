@@ -16,6 +16,8 @@ pub(super) const PUT: &str = "s3:PutObject";
 pub(super) const REPLACE: &str = "s3:PutObject and s3:GetObject";
 pub(super) const LIST: &str = "s3:ListBucket";
 pub(super) const DELETE: &str = "s3:DeleteObject";
+pub(super) const GET_VERSION: &str = "s3:GetObjectVersion";
+pub(super) const LIST_VERSIONS: &str = "s3:ListBucketVersions";
 
 #[derive(Debug)]
 struct ErrorResponse {
@@ -39,7 +41,7 @@ impl Error for ErrorResponse {}
 /// Returns whether the object is missing. A missing bucket does not count, because it must not pass for an empty store
 /// (S2).
 pub(super) fn is_missing<E: ProvideErrorMetadata>(error: &SdkError<E>) -> bool {
-    error.code() == Some("NoSuchKey")
+    matches!(error.code(), Some("NoSuchKey" | "NoSuchVersion"))
 }
 
 /// Returns the server's response if that says that it lacks a feature of the request.
@@ -110,6 +112,7 @@ where
     let code = response.code.clone();
     let source = match (status, code.as_str()) {
         (403, "AccessDenied" | "") => format!("the request needs {iam_action}; {response}").into(),
+        (403, "InvalidObjectState") => format!("the object is archived; restore it from Glacier; {response}").into(),
         (200..300, "") => format!("{response}, but the response body was incomplete or invalid").into(),
         _ => response.into(),
     };

@@ -77,6 +77,15 @@ async fn read(store: &S3Store) -> Result<Option<Configuration>, StoreError> {
     }
 }
 
+/// Returns the shortest time for which a rule keeps the old versions of backups, if the rules can be read.
+pub(super) async fn noncurrent_days(store: &S3Store) -> Option<u32> {
+    let (configuration, prefix) = (read(store).await.ok()??, store.bucket.prefix());
+
+    let rules = configuration.rules().iter().filter(|rule| covers_backups(rule, prefix));
+    let days = rules.filter_map(|rule| rule.noncurrent_version_expiration()?.noncurrent_days);
+    days.min().map(i32::unsigned_abs)
+}
+
 type Change<'a> = &'a (dyn Fn(&[LifecycleRule]) -> Vec<LifecycleRule> + Sync);
 
 /// Applies a change and returns the rules in effect. The write cannot be conditional, so each attempt reads first.
@@ -160,16 +169,18 @@ fn overlaps(rule: &LifecycleRule, prefix: &str) -> bool {
     rule.status == ExpirationStatus::Enabled && (prefix.starts_with(scope(rule)) || scope(rule).starts_with(prefix))
 }
 
-/// Returns a warning for the operator if an S3 lifecycle rule deletes the backups under `prefix`, or moves them to a
-/// storage class that cannot be read directly. Returns `None` for a harmless rule.
-fn danger(rule: &LifecycleRule, prefix: &str) -> Option<String> {
+fn covers_backups(rule: &LifecycleRule, prefix: &str) -> bool {
     // e2d never tags objects, so a rule that filters by tag matches no backup.
     let needs_tag = rule
         .filter()
         .is_some_and(|filter| filter.tag().is_some() || filter.and().is_some_and(|and| !and.tags().is_empty()));
-    let covers_backups =
-        !needs_tag && REQUIRED_PREFIXES.iter().any(|needed| overlaps(rule, &format!("{prefix}{needed}")));
-    if !covers_backups {
+    !needs_tag && REQUIRED_PREFIXES.iter().any(|needed| overlaps(rule, &format!("{prefix}{needed}")))
+}
+
+/// Returns a warning for the operator if an S3 lifecycle rule deletes the backups under `prefix`, or moves them to a
+/// storage class that cannot be read directly. Returns `None` for a harmless rule.
+fn danger(rule: &LifecycleRule, prefix: &str) -> Option<String> {
+    if !covers_backups(rule, prefix) {
         return None;
     }
 

@@ -26,6 +26,8 @@ mod requests;
 mod servers;
 #[cfg(test)]
 mod settings;
+#[cfg(test)]
+mod versions;
 
 use anyhow::Result;
 use e2d_aws::{AwsOptions, Bucket, S3Store};

@@ -18,7 +18,7 @@ mod slow {
 
     type Reply<'a, T> = BoxFuture<'a, Result<T, StoreError>>;
 
-    fn store(server: &StoreServer, prefix: &str) -> Result<Arc<dyn Store>> {
+    fn store(server: &StoreServer, prefix: &str) -> Result<Arc<S3Store>> {
         let variables: BTreeMap<_, _> = server.environment().into_iter().collect();
         let options = AwsOptions {
             endpoint: Some(variables["AWS_ENDPOINT_URL"].clone()),
@@ -111,6 +111,28 @@ mod slow {
     #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
     async fn ceph_passes_the_conformance_suite() -> Result<()> {
         check_conformance(ServerKind::Ceph, &["a_deleted_object_is_not_replaced"]).await
+    }
+
+    /// S33.
+    async fn check_old_versions(kind: ServerKind) -> Result<()> {
+        let scratch = Scratch::new("s3_versions")?;
+        let server = StoreServer::start(kind, &scratch, None)?;
+        server.enable_versioning()?;
+
+        e2d_versions::contract::check(store(&server, "prod")?, 2).await.map_err(|error| anyhow::anyhow!(error))?;
+
+        drop(server);
+        scratch.passed(&LogGate::new())
+    }
+
+    #[tokio::test]
+    async fn the_old_versions_in_minio_match_a_model() -> Result<()> {
+        check_old_versions(ServerKind::Minio).await
+    }
+
+    #[tokio::test]
+    async fn the_old_versions_in_seaweedfs_match_a_model() -> Result<()> {
+        check_old_versions(ServerKind::SeaweedFs).await
     }
 
     #[tokio::test]

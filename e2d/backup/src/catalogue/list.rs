@@ -31,6 +31,8 @@ impl Parts {
     fn add(&mut self, part: Part, entry: &Entry) {
         let state = ListedVersion { size_bytes: entry.size_bytes, stamp: entry.stamp };
         match part {
+            // The catalogue tries to read data that the listing lacks, and reports why it cannot.
+            Part::Data | Part::EncryptedData if entry.stamp == Stamp::ARCHIVED => {}
             Part::Data | Part::EncryptedData => self.data_bytes = Some(entry.size_bytes),
             Part::Manifest => self.manifest = Some(state),
             Part::Check => self.check = Some(state),

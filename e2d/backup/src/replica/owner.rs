@@ -13,7 +13,7 @@ use e2d_core::state::node_details::Fingerprint;
 use serde::{Deserialize, Serialize};
 use std::sync::PoisonError;
 
-const PRIMARY_KEY: &str = "replica-of";
+pub(super) const PRIMARY_KEY: &str = "replica-of";
 const MAX_BYTES: usize = 16 * 1024;
 
 #[derive(Serialize, Deserialize)]

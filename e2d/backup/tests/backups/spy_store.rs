@@ -19,6 +19,8 @@ pub(crate) enum Quirk {
     Endless,
     /// Listings succeed, but reads are denied.
     DeniesReads,
+    /// Objects can be created, but not replaced.
+    Immutable,
 }
 
 #[derive(Debug)]
@@ -61,6 +63,10 @@ impl Store for SpyStore {
         bytes: &'a [u8],
         condition: Condition,
     ) -> BoxFuture<'a, Result<Version, StoreError>> {
+        if matches!((self.quirk, &condition), (Some(Quirk::Immutable), Condition::Matches(_))) {
+            let object = key.to_string();
+            return Box::pin(async { Err(StoreError::Denied { object, source: "the object is immutable".into() }) });
+        }
         self.memory.put(key, bytes, condition)
     }
 
@@ -90,7 +96,7 @@ impl Store for SpyStore {
                     }
                     Ok(page)
                 }
-                Some(Quirk::DeniesReads) | None => self.memory.list(prefix, after, limit).await,
+                Some(Quirk::DeniesReads | Quirk::Immutable) | None => self.memory.list(prefix, after, limit).await,
                 Some(Quirk::Endless) => Ok(Page { more: true, ..self.memory.list(prefix, None, limit).await? }),
             }
         })

@@ -285,7 +285,7 @@ impl RestoreArgs {
             .extend(flags.into_iter().chain(policy.flags()).filter(|(is_set, _)| *is_set).map(|(_, flag)| flag.into()));
         words.push(point.flags(""));
         words.extend(matching.map(|matching| matching.flags("matching-")));
-        args.store.append_to(&words.join(" "))
+        args.store.append_to(&args.as_of.append_to(&words.join(" ")))
     }
 
     fn summary(&self, revision: Revision, counts: &BTreeMap<Action, u64>) -> String {

@@ -3,17 +3,14 @@
 use crate::code::{Code, RunCode, failure};
 use crate::exit::{Exit, Failure};
 use crate::output::{self, Table};
-use crate::snapshot::{StoreArgs, exit_of, open, store_failure, until_interrupted};
+use crate::snapshot::{AsOfFlag, StoreArgs, exit_of, open, open_for_reading, store_failure, until_interrupted};
 use camino::Utf8PathBuf;
 use clap::Args;
-use e2d_backup::keys::Keys;
 use e2d_backup::secrets::{self, Secrets, SecretsBackup, SecretsError};
-use e2d_backup::store::Store;
 use e2d_core::base::id::Nonce;
 use e2d_pki::cluster::secrets::{check_ca_pairs, names};
 use e2d_pki::secret_store::{DirectorySecretStore, SecretStore as _};
 use jiff::Timestamp;
-use std::sync::Arc;
 use zeroize::Zeroizing;
 
 /// Arguments of `pki backup` and `pki restore`.
@@ -24,6 +21,15 @@ pub struct SecretsArgs {
     pub folder: Utf8PathBuf,
     #[command(flatten)]
     pub store: StoreArgs,
+}
+
+/// Arguments of `pki restore`.
+#[derive(Debug, Clone, Args)]
+pub struct RestoreSecretsArgs {
+    #[command(flatten)]
+    pub secrets: SecretsArgs,
+    #[command(flatten)]
+    pub as_of: AsOfFlag,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -39,7 +45,7 @@ enum SecretsCommandError {
 impl SecretsArgs {
     pub(super) fn backup(&self, now: Timestamp) -> Result<(), Failure> {
         until_interrupted(async {
-            let (store, keys) = self.open().await?;
+            let (store, keys) = open(&self.store.site().await?)?;
             let secrets = self.read().await?;
             let latest = match secrets::newest(&*store, &keys).await {
                 // An unreadable backup must not block a new one.
@@ -56,9 +62,9 @@ impl SecretsArgs {
 
     /// Runs `e2d pki restore`: writes the files of the newest secrets backup that the master keys can decrypt into the
     /// directory, and prints a row for each. Existing files are kept, never overwritten.
-    pub(super) fn restore(&self) -> Result<(), Failure> {
+    pub(super) fn restore(&self, as_of: AsOfFlag) -> Result<(), Failure> {
         until_interrupted(async {
-            let (store, keys) = self.open().await?;
+            let (store, keys) = open_for_reading(&as_of.apply(self.store.site().await?)).await?;
             let Some(SecretsBackup { secrets, passed_over }) = secrets::newest(&*store, &keys).await.map_err(failed)?
             else {
                 let hint = "check --snapshot-url, or create a backup with `e2d pki backup DIR`";
@@ -89,10 +95,6 @@ impl SecretsArgs {
 
     fn secret_store(&self) -> DirectorySecretStore {
         DirectorySecretStore(self.folder.clone())
-    }
-
-    async fn open(&self) -> Result<(Arc<dyn Store>, Keys), Failure> {
-        open(&self.store.site().await?)
     }
 
     async fn read(&self) -> Result<Secrets, Failure> {

@@ -2,7 +2,7 @@
 
 use super::histories::Histories;
 use super::progress::ProgressStore;
-use super::{EpochFlag, SnapshotRef};
+use super::{EpochFlag, SnapshotRef, open_for_reading};
 use crate::code::{Code, CoreCode, RunCode};
 use crate::exit::{Exit, Failure};
 use crate::output::note;
@@ -12,6 +12,7 @@ use e2d_backup::catalogue::{Contents, DamagedSnapshot, ListedSnapshot, Reader};
 use e2d_backup::choice::{Choice, SelectionCriteria, Trust, choose};
 use e2d_backup::keys::Keys;
 use e2d_backup::lineage as object;
+use e2d_backup::replica::follow_updates;
 use e2d_backup::restorable::{Gap, find_gap};
 use e2d_backup::snapshot::StoredSnapshot;
 use e2d_backup::store::{Disposition, Store, StoreError};
@@ -149,26 +150,36 @@ pub(crate) fn open(site: &SiteConfig) -> Result<(Arc<dyn Store>, Keys), Failure>
 impl Catalog {
     /// Opens the backup store and reads its catalog. Writes nothing.
     pub(crate) async fn open(site: &SiteConfig) -> Result<Self, Failure> {
-        let (store, keys) = open(site)?;
-        let mut reader = Reader::of_all(store, keys.clone());
+        let (mut reader, keys) = Self::reader(site).await?;
         let contents = reader.read().await.map_err(|error| cannot_open(site, error))?;
         Self::with_contents(&reader, keys, contents).await
     }
 
     /// Like [`Self::open`], for a caller that lists the deltas itself.
     pub(crate) async fn open_without_deltas(site: &SiteConfig) -> Result<Self, Failure> {
-        let (store, keys) = open(site)?;
-        let mut reader = Reader::of_all(store, keys.clone());
+        let (mut reader, keys) = Self::reader(site).await?;
         let contents = reader.snapshots().await.map_err(|error| cannot_open(site, error))?;
         Self::with_contents(&reader, keys, contents).await
     }
 
+    async fn reader(site: &SiteConfig) -> Result<(Reader, Keys), Failure> {
+        let (store, keys) = open_for_reading(site).await?;
+        let store = follow_updates(store).await.map_err(|error| cannot_open(site, error))?;
+        Ok((Reader::of_all(store, keys.clone()), keys))
+    }
+
     async fn with_contents(reader: &Reader, keys: Keys, contents: Contents) -> Result<Self, Failure> {
         let store = reader.store().clone();
-        let lineage = match object::read_original_or_copy(&*store).await.map_err(unreadable)? {
+        let mut lineage = match object::read_original_or_copy(&*store).await.map_err(unreadable)? {
             Some(found) => Lineage::decode(&found.bytes).map(|(lineage, _)| Some(lineage)),
             None => Ok(None),
         };
+        if let Ok(Some(copy)) = &lineage
+            && scope::is_outdated_copy(&*store, &contents, copy).await.map_err(unreadable)?
+        {
+            lineage = Ok(None);
+        }
+
         let histories = Histories::of(reader, &contents, lineage.as_ref().ok().and_then(Option::as_ref));
         Ok(Self { store: Arc::new(ProgressStore::new(store)), keys, contents, scope: None, histories, lineage })
     }
@@ -236,7 +247,8 @@ impl Catalog {
     pub(crate) fn lineage(&self) -> Result<Option<&Lineage>, Failure> {
         self.lineage.as_ref().map(Option::as_ref).map_err(|error| {
             let error = CatalogError::Lineage { store: self.store.describe(), source: error.clone() };
-            let hint = "use the e2d version that wrote it, or a newer one; if the object is truncated, delete it";
+            let hint = "use the e2d version that wrote it, or a newer one; if the object is truncated, delete it; if it was \
+                        overwritten in a versioned bucket, run `e2d snapshot versions`";
             Failure::failed_with_hint(error, hint).reason(CoreCode::StoreInvalid)
         })
     }

@@ -1,12 +1,12 @@
 //! `e2d snapshot copy`: brings a replica up to date once.
 
-use super::{exit_of, open, scratch_dir};
+use super::{AsOfFlag, exit_of, open_for_reading, scratch_dir};
 use crate::code::{Code, RunCode};
 use crate::exit::{Exit, Failure};
 use crate::output::{Format, json, note, print};
 use crate::site::{SiteArgs, given_flags};
 use clap::Args;
-use e2d_backup::replica::{Copier, DeltaCopier, KeyedStore, Reach, ReplicaError, Route};
+use e2d_backup::replica::{Copier, DeltaCopier, KeyedStore, Reach, ReplicaError, Route, follow_updates};
 use e2d_core::base::id::NodeId;
 use e2d_runtime::config::{self, InvalidConfigError, RawConfig, Replica, SiteConfig};
 use e2d_runtime::status::code::Code as StatusCode;
@@ -39,6 +39,8 @@ pub struct CopyArgs {
     /// Make this backup store the replica's primary; the replica then refuses the previous one
     #[arg(long)]
     move_primary: bool,
+    #[command(flatten)]
+    pub(super) as_of: AsOfFlag,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -51,11 +53,14 @@ enum CopyError {
 
 impl CopyArgs {
     pub(super) async fn copy(&self, node: &SiteArgs, site: &SiteConfig, format: Format) -> Result<(), Failure> {
-        let ((store, keys), settings) = (open(site)?, self.settings(node, site)?);
+        let ((store, keys), settings) = (open_for_reading(site).await?, self.settings(node, site)?);
         let replica = store::open_secondary(&settings.access).map_err(|error| {
             Failure::with_hint(Exit::BadConfiguration, error, "check the replica's key files")
                 .reason(RunCode::BackupKeyInvalid)
         })?;
+
+        // The source may be a replica itself.
+        let store = follow_updates(store).await.map_err(|error| failed(error.into()))?;
         let url = replica.store.describe();
         let route = Route::new(KeyedStore { store, keys }, replica, settings.keep, scratch_dir(site));
         if self.move_primary {

@@ -184,7 +184,7 @@ pub(super) async fn export(
         note(&format!(
             "warning: the export leaves out the changes after revision {revision}, and the backups reach revision \
              {latest}; to include them, run `{}`",
-            args.store.append_to(&command)
+            args.store.append_to(&args.verb.as_of().append_to(&command))
         ));
     }
 

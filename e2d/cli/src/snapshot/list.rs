@@ -160,6 +160,9 @@ pub(super) fn list(catalog: &Catalog, format: Format) -> Result<String, Failure>
             if rows.is_empty() {
                 let store = catalog.store.describe();
                 note(&format!("{store} has no snapshots; `e2d status` on a node shows which store its daemon uses"));
+                if !store.starts_with("file://") {
+                    note("if its backups were deleted, `e2d snapshot versions` shows how to recover them");
+                }
             }
 
             let mut table = Table::new(&["ID", "EPOCH", "REVISION", "TAKEN", "SIZE", "STORED", "ETCD", "STATE"]);

@@ -1,6 +1,7 @@
 //! The subcommands of `e2d snapshot`, and their arguments.
 
-use super::{CopyArgs, DeleteEpoch, EpochFlag, ExportFlags, SnapshotRef};
+use super::start_afresh::StartAfreshArgs;
+use super::{AsOfFlag, CopyArgs, DeleteEpoch, EpochFlag, ExportFlags, SnapshotRef};
 use camino::Utf8PathBuf;
 use clap::{Args, Subcommand};
 use e2d_terminal::conventions::Flags as _;
@@ -55,6 +56,31 @@ pub enum SnapshotVerb {
     /// resumes when you repeat the command. `e2d run --snapshot-replica-url` does the same continuously.
     #[command(after_help = "Example:\n  e2d snapshot copy --to s3://backups/replica/")]
     Copy(Box<CopyArgs>),
+    /// Show when backups were deleted or overwritten, and how to recover them
+    ///
+    /// Reads the old versions in a versioned bucket, and finds the last time at which a restore would have worked. Pass
+    /// that time as --as-of to a command that reads backups, or as --restore-as-of to `e2d run`.
+    #[command(after_help = "Example:\n  e2d snapshot versions --snapshot-url s3://backups/prod/")]
+    Versions,
+    /// Allow an empty cluster to start in a bucket that was emptied
+    ///
+    /// Nodes wait if their backup store is empty but has a cluster's backups as old versions. This ends that wait
+    /// without restoring the data. It deletes nothing.
+    #[command(after_help = "Example:\n  e2d snapshot start-afresh --snapshot-url s3://backups/test/ --yes")]
+    StartAfresh(StartAfreshArgs),
+}
+
+impl SnapshotVerb {
+    /// Only the subcommands that just read the backup store have this flag.
+    pub(super) fn as_of(&self) -> AsOfFlag {
+        match self {
+            Self::List(ListArgs { as_of })
+            | Self::Show(ShowArgs { as_of, .. })
+            | Self::Export(ExportArgs { as_of, .. }) => *as_of,
+            Self::Copy(args) => args.as_of,
+            _ => AsOfFlag::default(),
+        }
+    }
 }
 
 #[derive(Debug, Clone, Args)]
@@ -65,13 +91,18 @@ pub struct SaveArgs {
 }
 
 #[derive(Debug, Clone, Args)]
-pub struct ListArgs {}
+pub struct ListArgs {
+    #[command(flatten)]
+    as_of: AsOfFlag,
+}
 
 #[derive(Debug, Clone, Args)]
 pub struct ShowArgs {
     /// Snapshot ID or ID prefix, or `latest`
     #[arg(value_name = "SNAPSHOT", default_value = "latest")]
     pub archive: SnapshotRef,
+    #[command(flatten)]
+    pub as_of: AsOfFlag,
 }
 
 #[derive(Debug, Clone, Args)]
@@ -96,6 +127,8 @@ pub struct ExportArgs {
     pub flags: ExportFlags,
     #[command(flatten)]
     pub history: EpochFlag,
+    #[command(flatten)]
+    pub as_of: AsOfFlag,
 }
 
 #[derive(Debug, Clone, Args)]

@@ -1,7 +1,8 @@
 //! Parses the response to [List Blobs](https://learn.microsoft.com/rest/api/storageservices/list-blobs).
 
 use crate::failure::Failure;
-use crate::service::{Listed, Listing};
+use crate::service::{Dated, Listed, Listing};
+use jiff::fmt::rfc2822::DateTimeParser;
 use serde::Deserialize;
 
 /// `blobs` is required, so that another document does not pass for an empty listing.
@@ -22,7 +23,23 @@ struct Blobs {
 #[serde(rename_all = "PascalCase")]
 struct Blob {
     name: Name,
+    /// The time at which the version was created.
+    version_id: Option<String>,
+    is_current_version: Option<bool>,
     properties: Properties,
+}
+
+impl Blob {
+    fn dated(&self) -> Option<Dated> {
+        let id = self.version_id.clone().filter(|id| !id.is_empty());
+        let created_at = match &id {
+            Some(id) => id.parse().ok()?,
+            None => DateTimeParser::new().parse_timestamp(self.properties.last_modified.as_ref()?).ok()?,
+        };
+
+        let is_current = id.is_none() || self.is_current_version.unwrap_or_default();
+        Some(Dated { id, created_at, is_current, ended_at: None })
+    }
 }
 
 #[derive(Deserialize)]
@@ -40,6 +57,9 @@ struct Properties {
     #[serde(rename = "Content-Length")]
     content_length: u64,
     etag: String,
+    #[serde(rename = "Last-Modified")]
+    last_modified: Option<String>,
+    access_tier: Option<String>,
     /// An account with a hierarchical namespace lists its directories too.
     resource_type: Option<String>,
 }
@@ -49,10 +69,12 @@ pub(super) fn parse(xml: &[u8]) -> Result<Listing, Failure> {
         .map_err(|error| Failure::invalid(format_args!("cannot parse the listing: {error}")))?;
 
     let is_file = |blob: &Blob| !blob.name.is_encoded && blob.properties.resource_type.as_deref() != Some("directory");
-    let objects = results.blobs.all.into_iter().filter(is_file).map(|Blob { name, properties }| Listed {
-        name: name.text,
-        size_bytes: properties.content_length,
-        version: properties.etag,
+    let objects = results.blobs.all.into_iter().filter(is_file).map(|blob| Listed {
+        dated: blob.dated(),
+        is_archived: blob.properties.access_tier.as_deref() == Some("Archive"),
+        name: blob.name.text,
+        size_bytes: blob.properties.content_length,
+        version: blob.properties.etag,
     });
 
     Ok(Listing { objects: objects.collect(), next_page_token: results.next_marker.filter(|marker| !marker.is_empty()) })

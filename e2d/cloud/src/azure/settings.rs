@@ -3,7 +3,11 @@
 use crate::failure::Failure;
 use crate::http::{self, Http};
 use crate::variables::Variables;
+use jiff::Timestamp;
+use jiff::civil::Date;
+use jiff::tz::TimeZone;
 use object_store::azure::{AzureConfigKey, AzureCredentialProvider, MicrosoftAzureBuilder};
+use percent_encoding::percent_decode_str;
 use std::collections::BTreeMap;
 
 const CONNECTION_STRING: &str = "AZURE_STORAGE_CONNECTION_STRING";
@@ -23,6 +27,8 @@ pub(super) struct Account {
     pub(super) credentials: AzureCredentialProvider,
     /// Where the credentials come from, for errors.
     pub(super) origin: &'static str,
+    /// When the SAS token expires, if that is the credential and says so.
+    pub(super) expires_at: Option<Timestamp>,
 }
 
 /// The same settings come from a connection string, or from one variable each.
@@ -57,8 +63,23 @@ impl Account {
 
         // The library's error can quote a part of the key.
         let client = builder.build().map_err(|_| Failure::Settings(format!("{origin} is malformed")))?;
-        Ok(Self { name: settings.name, endpoint: settings.endpoint, credentials: client.credentials().clone(), origin })
+        let expires_at = settings.sas_token.as_deref().filter(|_| settings.key.is_none()).and_then(expiry);
+
+        let Settings { name, endpoint, .. } = settings;
+        Ok(Self { name, endpoint, credentials: client.credentials().clone(), origin, expires_at })
     }
+}
+
+/// Returns when a SAS token, or the user delegation key that signed it, expires. A token that refers to a stored access
+/// policy need not say.
+fn expiry(token: &str) -> Option<Timestamp> {
+    let fields = token.trim_start_matches('?').split('&').filter_map(|field| field.split_once('='));
+    let times = fields.filter(|(name, _)| matches!(*name, "se" | "ske")).filter_map(|(_, value)| {
+        let text = percent_decode_str(value).decode_utf8().ok()?;
+        let midnight = || Some(text.parse::<Date>().ok()?.to_zoned(TimeZone::UTC).ok()?.timestamp());
+        text.parse().ok().or_else(midnight)
+    });
+    times.min()
 }
 
 impl Settings {

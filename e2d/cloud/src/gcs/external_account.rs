@@ -2,6 +2,7 @@
 
 use crate::failure::{Failure, Kind, Rejection};
 use crate::http::{self, Http, escape};
+use e2d_backup::store::with_backoff;
 use reqwest::RequestBuilder;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -13,6 +14,13 @@ use tokio::time::Instant;
 const SCOPE: &str = "https://www.googleapis.com/auth/cloud-platform";
 /// What an impersonated token is requested for.
 const LIFETIME: Duration = Duration::from_hours(1);
+
+/// The delays between attempts while there is no valid token.
+const RETRY_DELAYS: [Duration; 3] = [Duration::from_millis(200), Duration::from_millis(600), Duration::from_secs(2)];
+/// No retry starts after this long, so an attempt that timed out is the last.
+const RETRY_DEADLINE: Duration = Duration::from_secs(5);
+/// The delay after a failed renewal of a token that is still valid.
+const RENEWAL_DELAY: Duration = Duration::from_secs(30);
 
 type Cause = Box<dyn Error + Send + Sync>;
 
@@ -47,6 +55,14 @@ struct Format {
 struct Token {
     text: String,
     renew_at: Instant,
+    /// Shortly before it expires.
+    usable_until: Instant,
+}
+
+impl Token {
+    fn new(text: String, requested_at: Instant, lifetime: Duration) -> Self {
+        Self { text, renew_at: requested_at + lifetime / 2, usable_until: requested_at + lifetime * 9 / 10 }
+    }
 }
 
 impl ExternalAccount {
@@ -67,7 +83,22 @@ impl ExternalAccount {
         }
 
         let origin = "Workload Identity Federation";
-        let token = self.exchange().await.map_err(|error| Failure::of_credentials(origin, &*error))?;
+        let exchange = || async { self.exchange().await.map_err(|error| Failure::of_credentials(origin, &*error)) };
+
+        // An outage of the token service does not matter while the old token is valid.
+        if let Some(old) = cached.as_mut().filter(|token| Instant::now() < token.usable_until) {
+            match exchange().await {
+                Ok(new) => *old = new,
+                Err(_) => old.renew_at = old.usable_until.min(Instant::now() + RENEWAL_DELAY),
+            }
+            return Ok(old.text.clone());
+        }
+
+        let started = Instant::now();
+        let may_retry = |failure: &Failure| {
+            matches!(failure, Failure::Credentials { is_transient: true, .. }) && started.elapsed() < RETRY_DEADLINE
+        };
+        let token = with_backoff(RETRY_DELAYS.into_iter(), may_retry, exchange).await?;
         Ok(cached.insert(token).text.clone())
     }
 
@@ -89,13 +120,13 @@ impl ExternalAccount {
 
         let Some(url) = &self.config.service_account_impersonation_url else {
             let lifetime = reply["expires_in"].as_u64().map_or(LIFETIME, Duration::from_secs).min(LIFETIME);
-            return Ok(Token { text: federated, renew_at: started + lifetime / 2 });
+            return Ok(Token::new(federated, started, lifetime));
         };
 
         let body = json!({"scope": [SCOPE], "lifetime": format!("{}s", LIFETIME.as_secs())});
         let request = client.post(url).bearer_auth(federated).header("content-type", "application/json");
         let reply = call(request.body(body.to_string())).await?;
-        Ok(Token { text: field(&reply, "accessToken")?, renew_at: started + LIFETIME / 2 })
+        Ok(Token::new(field(&reply, "accessToken")?, started, LIFETIME))
     }
 
     /// The file is read each time, because its issuer renews it.

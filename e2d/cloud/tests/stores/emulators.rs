@@ -101,6 +101,18 @@ mod slow {
         check_conformance(ServerKind::Azurite, &["a_backslash_is_not_a_slash", "failed_source_leaves_no_object"]).await
     }
 
+    /// S33.
+    #[tokio::test]
+    async fn the_old_generations_in_fake_gcs_match_a_model() -> Result<()> {
+        let emulator = Emulator::start(ServerKind::FakeGcs)?;
+        emulator.server.enable_versioning()?;
+
+        e2d_versions::contract::check(Arc::new(emulator.store("prod")?), 3)
+            .await
+            .map_err(|error| anyhow::anyhow!(error))?;
+        emulator.passed()
+    }
+
     #[tokio::test]
     async fn a_failed_source_leaves_no_blob_in_azurite() -> Result<()> {
         let emulator = Emulator::start(ServerKind::Azurite)?;

@@ -2,11 +2,12 @@
 
 use crate::store;
 use anyhow::Result;
-use e2d_backup::store::{Condition, Key, Prefix, Span, Store as _, StoreError};
+use e2d_backup::store::{Condition, Key, Prefix, Span, Stamp, Store as _, StoreError};
 use e2d_backup::transfer::Link;
 use e2d_cloud::CloudStore;
 use e2d_support::error::chain;
 use e2d_testkit::{Proxy, ProxyAction, StoreServer};
+use e2d_versions::{AsOf, Emptied, Probes as _};
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 
@@ -219,6 +220,80 @@ async fn missing_settings_are_named() -> Result<()> {
 
         assert!(chain(&error).contains(cause), "{}", chain(&error));
         assert!(!format!("{error:?}").contains("hunter2"), "{error:?}");
+    }
+    Ok(())
+}
+
+/// A listing in the form that Azure documents: the blob `lineage` was overwritten at 11:00, and then deleted.
+const AZURE_VERSIONS: &str = "<EnumerationResults><Blobs>\
+    <Blob><Name>lineage</Name><VersionId>2026-11-22T10:00:00.1234567Z</VersionId>\
+    <Properties><Etag>0x1</Etag><Content-Length>5</Content-Length></Properties></Blob>\
+    <Blob><Name>lineage</Name><VersionId>2026-11-22T11:00:00.1234567Z</VersionId>\
+    <Properties><Etag>0x2</Etag><Content-Length>6</Content-Length></Properties></Blob>\
+    <Blob><Name>unversioned</Name><Properties><Last-Modified>Sun, 22 Nov 2026 09:00:00 GMT</Last-Modified>\
+    <Etag>0x3</Etag><Content-Length>7</Content-Length><AccessTier>Archive</AccessTier></Properties></Blob>\
+    </Blobs><NextMarker /></EnumerationResults>";
+
+/// S33.
+#[tokio::test]
+async fn a_deleted_blob_is_read_in_the_version_of_that_time() -> Result<()> {
+    let mock = Proxy::mock()?;
+    mock.set_handler(|request| match request.uri().query().unwrap_or_default() {
+        query if query.contains("include=versions") => ProxyAction::Respond(200, &[], AZURE_VERSIONS),
+        "versionid=2026-11-22T10%3A00%3A00.1234567Z" => ProxyAction::Respond(200, &[("etag", "0x1")], "first"),
+        "versionid=2026-11-22T11%3A00%3A00.1234567Z" => ProxyAction::Respond(200, &[("etag", "0x2")], "second"),
+        _ => ProxyAction::Reject(400),
+    });
+    let store = Arc::new(mocked(AZURE, &mock)?);
+
+    for (hour, expected) in [("09", None), ("10", Some("first")), ("12", Some("second"))] {
+        let view = AsOf::new(store.clone(), format!("2026-11-22T{hour}:30:00Z").parse()?, |_| {});
+        let found = view.get(&Key::new("lineage")?, 100).await?.map(|object| object.bytes);
+        assert_eq!(found.as_deref(), expected.map(str::as_bytes), "at {hour}:30");
+    }
+    assert_eq!(Emptied::find(&*store).await?.map(|emptied| emptied.at), Some(None));
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_listing_marks_the_blobs_in_the_archive_tier() -> Result<()> {
+    let mock = Proxy::mock()?;
+    mock.set_handler(|_| ProxyAction::Respond(200, &[], AZURE_VERSIONS));
+
+    let page = mocked(AZURE, &mock)?.list(&Prefix::default(), Some(&Key::new("lineage")?), 10).await?;
+
+    assert_eq!(page.entries[0].stamp, Stamp::ARCHIVED);
+    Ok(())
+}
+
+#[tokio::test]
+async fn a_missing_object_in_gcs_needs_no_permission_outside_the_prefix() -> Result<()> {
+    let mock = Proxy::mock()?;
+    mock.set_handler(|request| match request.uri().to_string() {
+        uri if uri.contains("/o/prod%2F") => ProxyAction::Reject(404),
+        uri if uri.contains("prefix=prod%2F") => ProxyAction::Respond(200, &[], r#"{"kind": "k"}"#),
+        _ => ProxyAction::Reject(403),
+    });
+
+    assert_eq!(mocked("gs://backups/prod/", &mock)?.get(&Key::new("lineage")?, 100).await?, None);
+    Ok(())
+}
+
+#[test]
+fn a_sas_token_tells_when_it_expires() -> Result<()> {
+    for (fields, expected) in [
+        ("se=2030-01-02T03%3A04%3A05Z", Some("2030-01-02T03:04:05Z")),
+        ("se=2030-01-02T03:04Z", Some("2030-01-02T03:04:00Z")),
+        ("se=2030-01-02", Some("2030-01-02T00:00:00Z")),
+        ("se=2030-01-02&ske=2029-01-01T00:00:00Z", Some("2029-01-01T00:00:00Z")),
+        ("si=stored-policy", None),
+    ] {
+        let token = format!("?sv=2022-11-02&{fields}&sig=x");
+        let variables = vec![("AZURE_STORAGE_ACCOUNT", "acme".into()), ("AZURE_STORAGE_SAS_TOKEN", token)];
+
+        let expires_at = store(AZURE, variables, Link::default())?.credentials_expire_at();
+
+        assert_eq!(expires_at.map(|time| time.to_string()).as_deref(), expected, "{fields}");
     }
     Ok(())
 }

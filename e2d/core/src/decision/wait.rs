@@ -21,6 +21,8 @@ pub enum Wait {
     Reason(Reason),
     /// A node objects to an empty cluster (S2). `peer` is `None` for the local node.
     BootstrapVetoed { peer: Option<NodeId>, veto: BootstrapVeto },
+    /// The backup store's objects were deleted, and exist as old versions (S2).
+    StoreEmptied,
     /// A joining etcd could take the wrong member ID, because of this problem with the members' names.
     NamesAmbiguous { obstacle: String },
     /// The peers in `away` have not confirmed that the local member's name leads to this node alone.
@@ -71,6 +73,7 @@ impl Wait {
         let code = match self {
             Self::Reason(_) | Self::NewerEpochInBackups(_) => return self.released().code().to_string(),
             Self::BootstrapVetoed { .. } => Code::BootstrapBlocked,
+            Self::StoreEmptied => Code::StoreEmptied,
             Self::NamesAmbiguous { .. } | Self::NameUnconfirmed { .. } => Code::NameUnconfirmed,
             Self::CopyFenced { .. } => Code::CopyFenced,
             Self::PeerPortBlocked { .. } => Code::PeerPortBlocked,
@@ -104,7 +107,7 @@ impl Wait {
             Self::NameUnconfirmed { reason, .. }
             | Self::PeerPortBlocked { reason, .. }
             | Self::BranchRecordMissing { reason } => Reason::clone(reason),
-            Self::BootstrapVetoed { .. } => Reason::OldBackups,
+            Self::BootstrapVetoed { .. } | Self::StoreEmptied => Reason::OldBackups,
             Self::CopyFenced { by } => Reason::Cloned(by.to_string()),
             Self::NewerEpochInBackups(_) => Reason::LineageVanished,
             _ => Reason::Settling,
@@ -131,6 +134,10 @@ impl fmt::Display for Wait {
                 };
                 write!(f, "the backup store is empty, but {cause}; refusing to bootstrap an empty cluster")
             }
+            Self::StoreEmptied => f.write_str(
+                "the backup store was emptied, and has a cluster's backups as old versions; refusing to bootstrap an \
+                 empty cluster",
+            ),
             Self::NamesAmbiguous { obstacle } => {
                 write!(f, "etcd joins once each member's name has its own address: {obstacle}")
             }

@@ -20,6 +20,8 @@ pub(crate) struct Extension {
     pub(crate) branching: Option<Branching>,
     /// Whether the store has forked, and has lost its branch record.
     pub(crate) lacks_branch_record: bool,
+    /// Whether the store has no lineage object, but an old version of one, and no operator has accepted that.
+    pub(crate) is_store_emptied: bool,
     /// When this process last went on after it had been frozen or starved.
     pub(crate) resumed_at: Option<Moment>,
     /// When e2d was asked to shut down.
@@ -82,6 +84,11 @@ impl World {
 
     pub(crate) fn extension_mut(&mut self) -> &mut Extension {
         &mut self.epoch_end.extension
+    }
+
+    /// Records whether the store looks new only because its objects were deleted. That blocks an empty cluster (S2).
+    pub fn observe_emptied_store(&mut self, is_emptied: bool) {
+        self.extension_mut().is_store_emptied = is_emptied;
     }
 
     pub fn observe_agent_role(&mut self, role: AgentRole) {

@@ -77,6 +77,9 @@ fn check_no_cluster_exists(world: &World) -> Result<Origin<'_>, Wait> {
 
     let Some(view) = world.store_view() else { return Err(store::wait_reason(world).into()) };
     let origin = import::origin(world, view)?;
+    if matches!(origin, Origin::Nothing) && world.extension().is_store_emptied {
+        return Err(Wait::StoreEmptied);
+    }
     if let Some((node, veto)) = import::bootstrap_veto(world) {
         let peer = (Some(node) != world.node()).then_some(node);
         return Err(Wait::BootstrapVetoed { peer, veto });

@@ -38,6 +38,20 @@ fn a_bootstrap_names_the_node_that_objects() {
     assert_eq!(plan::bootstrap::consider(&world), Verdict::Wait(Reason::OldBackups));
 }
 
+/// S2.
+#[test]
+fn an_emptied_store_blocks_a_bootstrap() {
+    let mut world = empty_node(1, true);
+    see_store(&mut world, None, vec![]);
+
+    world.observe_emptied_store(true);
+    assert_eq!(wait(&world), Wait::StoreEmptied);
+    assert_eq!(wait(&world).code(), "StoreEmptied");
+
+    world.observe_emptied_store(false);
+    assert_ne!(plan::bootstrap::consider(&world), Verdict::Wait(Reason::OldBackups));
+}
+
 #[test]
 fn a_join_names_the_members_that_share_an_address() {
     let lineage = live_lineage(1);

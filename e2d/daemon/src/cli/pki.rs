@@ -67,7 +67,10 @@ impl PkiVerb {
             Self::Inspect(args) => current::PkiVerb::Inspect(args.to_current()?),
             Self::Verify(args) => current::PkiVerb::Verify(args.to_current()?),
             Self::Backup(args) => current::PkiVerb::Backup(args.to_current()?),
-            Self::Restore(args) => current::PkiVerb::Restore(args.to_current()?),
+            Self::Restore(args) => current::PkiVerb::Restore(current::RestoreSecretsArgs {
+                secrets: args.to_current()?,
+                ..defaults(&["any"])?
+            }),
         })
     }
 }

@@ -22,6 +22,7 @@ fn backups(config: &DraftConfig, partition: &str) -> Vec<Value> {
     let copies = Use::Write { lifecycle: lifecycle.map(|_| RuleMode::Check) };
     let replica = config.cluster.replica.as_ref().map(|replica| ("Replica", &replica.access, copies));
     let source = config.cluster.restore_from.as_ref().map(|source| ("RestoreSource", &source.access, Use::Read));
+    let source = source.filter(|(_, access, _)| access.url != config.site.store);
     // A store with its own profile is accessed by another identity.
     for (name, access, usage) in replica.into_iter().chain(source).filter(|(_, access, _)| access.profile.is_none()) {
         statements.extend(store(name, access, usage, partition));
@@ -44,8 +45,8 @@ fn store(name: &str, access: &StoreAccess, usage: Use, partition: &str) -> Vec<V
     if let Location::S3(bucket) = &access.url {
         let arn = format!("arn:{partition}:s3:::{}", bucket.name());
         // No s3:prefix condition: S3 reports a missing object as 403 unless the caller may list the bucket.
-        let mut on_bucket = vec!["s3:ListBucket"];
-        let mut on_objects = vec!["s3:GetObject"];
+        let mut on_bucket = vec!["s3:ListBucket", "s3:ListBucketVersions"];
+        let mut on_objects = vec!["s3:GetObject", "s3:GetObjectVersion"];
         if let Use::Write { lifecycle } = usage {
             on_objects.extend(["s3:PutObject", "s3:DeleteObject", "s3:AbortMultipartUpload"]);
             on_bucket.extend(lifecycle.map(|_| "s3:GetLifecycleConfiguration"));

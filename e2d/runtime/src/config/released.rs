@@ -144,6 +144,7 @@ impl Config {
             data_dir: site.data_dir,
             data_disk: site.data_disk,
             store: Location::of_released(site.store),
+            as_of: None,
             aws: site.aws,
             sse: site.sse,
             upload_limit: None,

@@ -34,6 +34,8 @@ pub struct Replica {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct RestoreFrom {
     pub(crate) access: StoreAccess,
+    /// The past time at which the store is read.
+    pub(crate) as_of: Option<Timestamp>,
     pub(crate) point: RestorePoint,
     pub(crate) allows_auth_rollback: bool,
 }

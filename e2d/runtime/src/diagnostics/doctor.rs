@@ -8,6 +8,7 @@ mod host;
 mod restorable;
 mod secondary;
 mod store;
+mod survival;
 
 use crate::admin::AdminCallError;
 use crate::config::RunConfig;
@@ -87,6 +88,7 @@ pub async fn run(config: &RunConfig, status: &Result<StatusReply, AdminCallError
     }
     Box::pin(secondary::run(&mut checks, config)).await;
     Box::pin(restorable::run(&mut checks, &config.site, config.cluster.replica.as_ref(), status.as_ref().ok())).await;
+    Box::pin(survival::run(&mut checks, &config.site, config.cluster.replica.as_ref())).await;
     #[cfg(feature = "ec2")]
     let discovered = Box::pin(ec2::run(&mut checks, config)).await;
     #[cfg(not(feature = "ec2"))]

@@ -2,6 +2,7 @@
 
 use super::Engine;
 use super::audit::Audited;
+use super::poller::StorePoll;
 use crate::code::Code;
 use e2d_core::observe::{BackupLoss, World};
 use e2d_core::protocol::audit::{self, Duty};
@@ -18,16 +19,34 @@ pub(crate) struct BackupHealth {
     last_error: String,
     /// Why the replica could not be read while the store was empty.
     pub(crate) replica_error: Option<String>,
+    /// What an operator can do about an emptied store.
+    pub(crate) emptied_advice: Vec<String>,
+    /// Describes an import that the cluster did not start from.
+    pub(crate) unused_import: Option<String>,
 }
 
 impl BackupHealth {
+    /// Keeps what a poll has found for the operator, and logs it if it is new.
+    pub(crate) fn on_poll(&mut self, poll: &StorePoll) {
+        if let Some(detail) = poll.unused_import.as_ref().filter(|_| self.unused_import.is_none()) {
+            tracing::warn!(reason = %Code::ImportUnused, detail, "ignoring an imported snapshot");
+        }
+        self.unused_import.clone_from(&poll.unused_import);
+
+        let advice = poll.emptied_advice.clone().unwrap_or_default();
+        if !advice.is_empty() && advice != self.emptied_advice {
+            tracing::info!(advice = advice.join("; "), "the backup store was emptied");
+        }
+        self.emptied_advice = advice;
+    }
+
     /// Records an audit, and returns whether the store should be polled now.
     pub(crate) fn on_audit(&mut self, world: &mut World, Audited { duty, at, result, proof }: Audited) -> bool {
         match result {
             Ok(found) => {
                 world.observe_audit(&duty, at, found.revision);
                 world.observe_proof(proof, found.has_other_history, at);
-                *self = Self { damage: found.damage, ..Self::default() };
+                *self = Self { damage: found.damage, unused_import: self.unused_import.take(), ..Self::default() };
             }
             Err(error) => {
                 self.failures += 1;

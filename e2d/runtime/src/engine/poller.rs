@@ -3,13 +3,14 @@
 //! Limitation: a poll is timestamped on completion, because etcd's member list must be read after it. Its contents can
 //! be older by the duration of the poll. Later writes are still conditional on the lineage object's version.
 
+use super::emptied::EmptiedCheck;
 use super::{Engine, pace};
 use crate::code::Code;
 use crate::config::RestoreFrom;
 use crate::engine::restore_from::origin;
 use crate::status::backups::{drill_age, last_drill, restorable};
 use crate::status::metrics::RecordedDrill;
-use crate::store::{classify_error, damaged, snapshots, unreadable};
+use crate::store::{classify_error, damaged, misuse, snapshots, unreadable};
 use e2d_backup::catalogue::{Contents, Reader};
 use e2d_backup::delta::Stream;
 use e2d_backup::replica::Route;
@@ -21,6 +22,7 @@ use e2d_core::observe::{DrillInfo, OtherBackups, SnapshotInfo, StorePollError, S
 use e2d_core::state::auth::{AuthRecord, AuthView};
 use e2d_core::state::lineage::Lineage;
 use e2d_support::error::chain;
+use e2d_versions::Emptied;
 use jiff::Timestamp;
 use std::sync::Arc;
 use std::time::Duration;
@@ -70,14 +72,18 @@ pub(crate) struct StorePoll {
     pub(crate) truncated_lineage: Option<Version>,
     /// Whether the replica has backups. It is read only while the store is empty.
     pub(crate) replica_in_use: Option<Result<bool, String>>,
+    /// What an operator can do, if the store is empty because its objects were deleted.
+    pub(crate) emptied_advice: Option<Vec<String>>,
+    /// Describes an import that the cluster did not start from.
+    pub(crate) unused_import: Option<String>,
 }
 
 /// What a node that may restore or bootstrap a cluster also needs from the polls.
 #[derive(Default)]
 pub(crate) struct RestoreChecks {
     pub(crate) restore_from: Option<RestoreFrom>,
-    /// Whether the first listing is compared with the replica.
-    pub(crate) compares_replica: bool,
+    /// Whether the first listing is compared with the replica and the old versions.
+    pub(crate) seeks_later_backups: bool,
 }
 
 /// Polls the backup store, and sends each result to the driver, until that exits.
@@ -100,8 +106,9 @@ pub(crate) async fn run(
         has_restore_source: restore_source.is_some(),
         unreported_restore_source: restore_source.and_then(origin::url),
         replica: engine.replica.as_ref().map(|replica| replica.route.clone()),
-        compares_replica: checks.compares_replica,
-        replica_ahead: None,
+        seeks_later_backups: checks.seeks_later_backups,
+        later_backups: None,
+        emptied: EmptiedCheck::new(&engine),
     }));
 
     let mut previous_pace = None;
@@ -166,10 +173,11 @@ struct Poller {
     /// The URL of `--restore-from`, until the log has said that the store has a lineage.
     unreported_restore_source: Option<String>,
     replica: Option<Arc<Route>>,
-    /// Whether the next listing is compared with the replica. A node that starts without data does that once.
-    compares_replica: bool,
+    /// Whether the next listing is compared with the replica and the old versions. A node that starts without data does that once.
+    seeks_later_backups: bool,
     /// What that comparison found beyond the backups of the stored stream.
-    replica_ahead: Option<(Stream, Revision)>,
+    later_backups: Option<(Stream, Revision)>,
+    emptied: EmptiedCheck,
 }
 
 /// The last listing of the backups.
@@ -183,6 +191,7 @@ struct Listing {
     is_agent_store: bool,
     last_written: Revision,
     replica_in_use: Option<Result<bool, String>>,
+    emptied: Option<Emptied>,
 }
 
 /// The non-fatal problems already logged, so that each poll does not repeat them.
@@ -262,13 +271,16 @@ async fn poll_once(poller: &mut Poller, ttl: Duration) -> Result<StorePoll, Stor
         origin::log(&**poller.reader.store(), stored_lineage, &source).await;
     }
 
-    let reusable = cached.filter(|cached| cached.version == version && cached.at.elapsed() < ttl);
+    // An operator is about to decide what becomes of an emptied store.
+    let reusable =
+        cached.filter(|cached| cached.version == version && cached.at.elapsed() < ttl && cached.emptied.is_none());
     let listing = match reusable {
         Some(cached) => cached,
         None => list(poller, version, stored_lineage).await.map_err(|error| classify_error(&error))?,
     };
-    let Listing { contents, auth: auth_record, is_replica, is_agent_store, last_written, replica_in_use, .. } =
-        &*poller.listing.insert(listing);
+    let Listing {
+        contents, auth: auth_record, is_replica, is_agent_store, last_written, replica_in_use, emptied, ..
+    } = &*poller.listing.insert(listing);
     if *is_replica {
         let store = poller.reader.store().describe();
         return Err(StorePollError::ForeignOwner(format!("{store} {IS_REPLICA}, which cannot be a primary store")));
@@ -298,6 +310,7 @@ async fn poll_once(poller: &mut Poller, ttl: Duration) -> Result<StorePoll, Stor
     });
 
     let lacks_branch_record = stored_lineage.is_some_and(|lineage| poller.reader.lacks_branch_record(lineage));
+    let unused_import = stored_lineage.and_then(|lineage| misuse::unused_import(contents, lineage));
     let view = StoreView {
         lineage,
         drill,
@@ -313,6 +326,7 @@ async fn poll_once(poller: &mut Poller, ttl: Duration) -> Result<StorePoll, Stor
         ..StoreView::default()
     };
 
+    let url = poller.reader.store().describe();
     let omitted = u32::try_from(contents.left_out).unwrap_or(u32::MAX);
     Ok(StorePoll {
         view,
@@ -326,6 +340,8 @@ async fn poll_once(poller: &mut Poller, ttl: Duration) -> Result<StorePoll, Stor
         lacks_branch_record,
         truncated_lineage,
         replica_in_use: replica_in_use.clone(),
+        emptied_advice: emptied.map(|emptied| poller.emptied.advice(emptied, &url)),
+        unused_import,
     })
 }
 
@@ -333,7 +349,8 @@ async fn poll_once(poller: &mut Poller, ttl: Duration) -> Result<StorePoll, Stor
 /// its version.
 ///
 /// With a lineage object, reads etcd's recorded auth state and the highest revision ever backed up. Without one, checks
-/// whether the store only looks new: it may itself be a replica, or its replica may still have backups.
+/// whether the store only looks new: it may be a replica or a part of another store, it may have been emptied, or its
+/// replica may still have backups.
 async fn list(
     poller: &mut Poller,
     version: Option<e2d_backup::store::Version>,
@@ -351,51 +368,66 @@ async fn list(
         is_agent_store: lineage.is_some_and(Lineage::is_agent),
         last_written: Revision(0),
         replica_in_use: None,
+        emptied: None,
     };
 
     if let Some(lineage) = lineage {
         listing.auth = auth::read(store, lineage.lineage).await?;
         let in_primary = poller.reader.last_written(&listing.contents, Stream::of(lineage)).await?;
-        listing.last_written = include_replica(poller, lineage, in_primary).await;
+        listing.last_written = include_other_evidence(poller, lineage, in_primary).await;
         return Ok(listing);
     }
 
     // Without a lineage object, there is no revision to compare with the replica's.
-    poller.compares_replica = false;
+    poller.seeks_later_backups = false;
+    let is_empty = listing.contents.archives.is_empty() && listing.contents.others() == OtherBackups::Nothing;
+    if is_empty {
+        misuse::refuse_inner_directory(store).await?;
+    }
+
+    // With `--restore-from`, an empty bootstrap is ruled out anyway (S2).
+    let may_bootstrap_empty = is_empty && !poller.has_restore_source;
+    let emptied = async { if may_bootstrap_empty { poller.emptied.run(store).await } else { Ok(None) } };
+
     // A replica keeps the lineage object under another name, which `read_copy` reads.
-    listing.is_replica = lineage::read_copy(store).await?.is_some();
+    let (copy, emptied) = tokio::try_join!(lineage::read_copy(store), emptied)?;
+    (listing.is_replica, listing.emptied) = (copy.is_some(), emptied);
     listing.is_agent_store =
         !listing.contents.archives.is_empty() && crate::store::agent_store::has_lease(store).await?;
 
-    // Backups in the replica rule out an empty bootstrap (S2). With `--restore-from`, it is ruled out anyway.
-    let is_empty = listing.contents.archives.is_empty() && listing.contents.others() == OtherBackups::Nothing;
-    if let Some(replica) = &poller.replica
-        && is_empty
-        && !poller.has_restore_source
-    {
+    // Backups in the replica rule out an empty bootstrap too.
+    if let Some(replica) = poller.replica.as_ref().filter(|_| may_bootstrap_empty) {
         listing.replica_in_use = Some(is_in_use(&*replica.replica.store).await);
     }
     Ok(listing)
 }
 
 /// Returns the highest revision that was backed up. Only the replica can show that the whole primary store was rolled
-/// back (S3). A replica that fails or is slow is ignored (S23).
-async fn include_replica(poller: &mut Poller, lineage: &Lineage, in_primary: Revision) -> Revision {
+/// back, and only old versions that its last deltas were deleted (S3). Either is ignored if it fails or is slow (S23).
+async fn include_other_evidence(poller: &mut Poller, lineage: &Lineage, in_primary: Revision) -> Revision {
     let stream = Stream::of(lineage);
-    if let Some(route) = &poller.replica
-        && std::mem::take(&mut poller.compares_replica)
-    {
-        match tokio::time::timeout(REPLICA_TIMEOUT, Box::pin(route.copied_beyond(lineage, in_primary))).await {
-            Ok(Ok(copied)) => poller.replica_ahead = copied.map(|revision| (stream, revision)),
-            Ok(Err(error)) => tracing::info!(error = chain(&error), "cannot compare the backups with the replica"),
-            Err(_) => tracing::info!("comparing the backups with the replica timed out"),
-        }
+    if std::mem::take(&mut poller.seeks_later_backups) {
+        let deleted = poller.emptied.deleted_beyond(stream, &poller.reader.branches().branches, in_primary);
+        let (copied, deleted) = tokio::join!(
+            copied_beyond(poller.replica.as_deref(), lineage, in_primary),
+            tokio::time::timeout(REPLICA_TIMEOUT, deleted)
+        );
+        poller.later_backups = copied.max(deleted.ok().flatten()).map(|revision| (stream, revision));
     }
 
-    match poller.replica_ahead {
-        Some((compared, copied)) if compared == stream => in_primary.max(copied),
+    match poller.later_backups {
+        Some((compared, revision)) if compared == stream => in_primary.max(revision),
         _ => in_primary,
     }
+}
+
+async fn copied_beyond(replica: Option<&Route>, lineage: &Lineage, known: Revision) -> Option<Revision> {
+    match tokio::time::timeout(REPLICA_TIMEOUT, Box::pin(replica?.copied_beyond(lineage, known))).await {
+        Ok(Ok(copied)) => return copied,
+        Ok(Err(error)) => tracing::info!(error = chain(&error), "cannot compare the backups with the replica"),
+        Err(_) => tracing::info!("comparing the backups with the replica timed out"),
+    }
+    None
 }
 
 async fn is_in_use(replica: &dyn Store) -> Result<bool, String> {

@@ -38,6 +38,7 @@ pub(crate) fn on_poll(world: &mut World, stats: &mut Stats, poll: StorePoll) {
         world.observe_last_written(lineage.cluster_id(), poll.last_written);
     }
     world.observe_missing_branches(poll.lacks_branch_record);
+    world.observe_emptied_store(poll.emptied_advice.is_some());
     world.observe_store(Ok(record_poll(stats, poll)));
 }
 

@@ -18,6 +18,7 @@ use e2d_core::observe::World;
 use e2d_core::protocol::audit;
 use e2d_core::protocol::replica::{self, Duty};
 use e2d_support::error::chain;
+use e2d_versions::Probes;
 use jiff::Timestamp;
 use lag::Lag;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -40,6 +41,8 @@ const LAG_LIMIT: Duration = Duration::from_mins(5);
 
 pub(crate) struct Replicator {
     pub(crate) route: Arc<Route>,
+    /// `None` for a directory.
+    pub(super) probes: Option<Arc<dyn Probes>>,
     interval: Duration,
     /// The lag beyond which the node is degraded.
     lag_limit: Duration,
@@ -88,23 +91,25 @@ impl Replicator {
 
         let backup_interval =
             if snapshots.delta_interval.is_zero() { snapshots.interval } else { snapshots.delta_interval };
-        Ok(Self::new(route, settings.interval, backup_interval))
+        let probes = store::versions::probes(&settings.access);
+        Ok(Arc::new(Self { probes, ..Self::new(route, settings.interval, backup_interval) }))
     }
 
     /// `backup_interval` is how long a write normally takes to reach the primary store.
-    fn new(route: Arc<Route>, interval: Duration, backup_interval: Duration) -> Arc<Self> {
+    fn new(route: Arc<Route>, interval: Duration, backup_interval: Duration) -> Self {
         // Without automatic backups, the replica has no deadline either.
         let lag_limit =
             if backup_interval.is_zero() { Duration::MAX } else { LAG_LIMIT.max(interval * 4) + backup_interval };
-        Arc::new(Self {
+        Self {
             route,
+            probes: None,
             interval,
             lag_limit,
             needs_repair: Notify::new(),
             duty: watch::Sender::default(),
             plan: watch::Sender::default(),
             progress: Mutex::default(),
-        })
+        }
     }
 
     pub(crate) fn url(&self) -> String {

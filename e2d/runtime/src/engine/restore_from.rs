@@ -4,9 +4,11 @@
 
 pub(crate) mod origin;
 
+use crate::code::Code;
 use crate::config::{RestoreFrom, RestorePoint, SiteConfig};
 use crate::node::auth::{self, InspectError};
 use crate::store::scope::{self, ScopeError, Wanted};
+use crate::store::versions::{self, ViewError};
 use crate::store::{self, KeysError};
 use camino::Utf8Path;
 use e2d_backup::catalogue::{self, Contents, ListedSnapshot};
@@ -14,7 +16,7 @@ use e2d_backup::choice::{SelectionCriteria, SkipReason, Trust, choose};
 use e2d_backup::database::{Database, DatabaseError};
 use e2d_backup::delta::{self, Chain, Packs, ReplayError};
 use e2d_backup::keys::Keys;
-use e2d_backup::replica::KeyedStore;
+use e2d_backup::replica::{KeyedStore, follow_updates};
 use e2d_backup::snapshot::{self, Compression, FetchError, SnapshotForm, SnapshotMetadata, StoredSnapshot, WriteError};
 use e2d_backup::store::{Store, StoreError};
 use e2d_backup::{lineage, restorable};
@@ -24,6 +26,7 @@ use e2d_core::state::auth::{AuthVeto, AuthView};
 use e2d_core::state::epoch_end::AfterPause;
 use e2d_core::state::lineage::{DecodeError, Lineage};
 use e2d_history::{History, HistoryError, restorable_snapshots};
+use e2d_versions::Emptied;
 use jiff::Timestamp;
 use std::io::{self, Seek as _};
 use std::sync::atomic::AtomicU64;
@@ -54,6 +57,13 @@ pub(crate) enum RestoreFromError {
     Auth(AuthVeto),
     #[error("{0}; select a point with --restore-at, or export one with `e2d snapshot export --epoch` and import that")]
     Epoch(ScopeError),
+    #[error(
+        "{url} has had a cluster again since {time}, and was emptied once more; `e2d snapshot versions` shows the time \
+         for --restore-as-of; to go back further, pass this store as --restore-from, and set another --snapshot-url"
+    )]
+    UsedAgain { url: String, time: Timestamp },
+    #[error(transparent)]
+    View(#[from] ViewError),
     #[error(transparent)]
     Keys(#[from] KeysError),
     #[error(transparent)]
@@ -115,7 +125,7 @@ pub(crate) async fn select(
     site: &SiteConfig,
     scratch: &Utf8Path,
 ) -> Result<Selected, RestoreFromError> {
-    let source = store::open_secondary(&settings.access)?;
+    let source = open_source(settings, site).await?;
     let KeyedStore { store, keys } = &source;
     let url = store.describe();
 
@@ -123,6 +133,11 @@ pub(crate) async fn select(
     let object = lineage::read_original_or_copy(&**store).await?.filter(|object| !lineage::is_truncated(&object.bytes));
     let mut lineage = object.map(|object| Lineage::decode(&object.bytes)).transpose()?.map(|(lineage, _)| lineage);
     let mut contents = catalogue::read(store, keys).await?;
+    if let Some(copy) = &lineage
+        && scope::is_outdated_copy(&**store, &contents, copy).await?
+    {
+        lineage = None;
+    }
 
     let point = match settings.point {
         RestorePoint::Latest => Wanted::Latest,
@@ -185,6 +200,24 @@ pub(crate) async fn select(
 
     let has_outdated_users = auth::is_outdated(&auth_view, &listed.archive);
     Ok(Selected { source, listed, revision: wanted, extra_bump, has_outdated_users })
+}
+
+async fn open_source(settings: &RestoreFrom, site: &SiteConfig) -> Result<KeyedStore, RestoreFromError> {
+    let KeyedStore { mut store, keys } = store::open_secondary(&settings.access)?;
+
+    if let Some(time) = settings.as_of {
+        let old_versions = versions::open(&settings.access)?;
+
+        // The setting may be left over from the last accident, and would then discard all writes since.
+        let is_own_store = settings.access.url == site.store && settings.access.profile.is_none();
+        if is_own_store && Emptied::was_used_again(&*old_versions, time).await? {
+            return Err(RestoreFromError::UsedAgain { url: store.describe(), time });
+        }
+
+        let warn = |detail: &str| tracing::warn!(reason = %Code::OldVersionsIncomplete, detail, "reading old versions");
+        store = versions::view(old_versions, time, warn).await?;
+    }
+    Ok(KeyedStore { store: follow_updates(store).await?, keys })
 }
 
 /// Selects among the snapshots of a store that has lost its lineage object. They must all be of one lineage.

@@ -8,7 +8,7 @@ use std::fmt::Display;
 use std::sync::{Mutex, PoisonError};
 
 /// Returns the reason codes of all conditions, which are the labels of `e2d_degraded`.
-pub(crate) fn reasons() -> [String; 15] {
+pub(crate) fn reasons() -> [String; 17] {
     [
         Code::EtcdCrashLoop.to_string(),
         Code::PeerCertificateRejected.to_string(),
@@ -25,6 +25,8 @@ pub(crate) fn reasons() -> [String; 15] {
         Code::BackupsAhead.to_string(),
         Code::BackupAuditFailed.to_string(),
         Code::BackupSettingsDiffer.to_string(),
+        Code::StoreImmutable.to_string(),
+        Code::StoreCredentialsExpiring.to_string(),
     ]
 }
 

@@ -151,6 +151,16 @@ pub async fn narrow(
     Ok(Some(scope))
 }
 
+/// Returns whether a replica has verified backups of a later epoch than its copy of the lineage object. An older release
+/// could not update that copy in an immutable bucket. Its readers then go by the snapshots.
+pub async fn is_outdated_copy(store: &dyn Store, contents: &Contents, lineage: &Lineage) -> Result<bool, StoreError> {
+    let is_later = |listed: &ListedSnapshot| {
+        let manifest = &listed.archive.manifest;
+        listed.verified.is_some() && manifest.lineage == lineage.lineage && manifest.epoch > lineage.epoch
+    };
+    Ok(contents.archives.iter().any(is_later) && object::read(store).await?.is_none())
+}
+
 pub fn keep_epoch(contents: &mut Contents, epoch: Epoch) {
     contents.archives.retain(|listed| listed.stream().epoch == epoch);
     contents.damaged.retain(|damaged| damaged.name.epoch == epoch);

@@ -83,7 +83,7 @@ pub(super) fn start(
     if let Some(engine) = &context.engine {
         let checks = RestoreChecks {
             restore_from: context.config.cluster.restore_from.clone(),
-            compares_replica: !context.data_dir.join(DATABASE).exists(),
+            seeks_later_backups: !context.data_dir.join(DATABASE).exists(),
         };
         tasks.spawn(poller::run(engine.clone(), checks, events.clone(), pace));
         tasks.spawn(delta_writer::run(engine.clone(), executor.clone(), events.clone(), recording.subscribe()));

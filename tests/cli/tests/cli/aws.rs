@@ -18,7 +18,7 @@ fn the_policy_grants_only_what_the_configuration_uses() {
         "-n 3 --peer-discovery ec2-tags:a:b=c --lifecycle-hooks none --snapshot-url s3://backups/prod/ --snapshot-lifecycle check",
     );
     assert_eq!(least[0]["Resource"], json!(["arn:aws:s3:::backups/prod/*"]));
-    assert_eq!(least[1]["Action"], json!(["s3:ListBucket", "s3:GetLifecycleConfiguration"]));
+    assert_eq!(least[1]["Action"], json!(["s3:ListBucket", "s3:ListBucketVersions", "s3:GetLifecycleConfiguration"]));
     assert_eq!((&least[2]["Action"], &least[3]), (&json!(["ec2:DescribeInstances", "ec2:DescribeTags"]), &Value::Null));
     assert!(e2d(&["generate", "iam-policy"]).failed(78, "AwsNotConfigured"));
 }
@@ -27,7 +27,7 @@ fn the_policy_grants_only_what_the_configuration_uses() {
 fn without_the_lifecycle_check_the_policy_cannot_read_rules() {
     let all = statements("--snapshot-url s3://backups/ --snapshot-replica-url s3://copies/ --snapshot-lifecycle off");
 
-    assert_eq!([&all[1]["Action"], &all[3]["Action"]], [&json!(["s3:ListBucket"]); 2]);
+    assert_eq!([&all[1]["Action"], &all[3]["Action"]], [&json!(["s3:ListBucket", "s3:ListBucketVersions"]); 2]);
 }
 
 #[test]

@@ -122,6 +122,36 @@ fn gcs_takes_the_instance_a_key_file_or_a_federated_identity() {
     assert_eq!(login_with(&file), "Bearer impersonated");
 }
 
+#[test]
+fn a_failed_exchange_of_a_federated_token_is_repeated() {
+    let (dir, clouds) = (scratch(), Clouds::start());
+    let token_service = Proxy::mock().unwrap();
+    let has_failed = std::sync::atomic::AtomicBool::new(false);
+    token_service.set_handler(move |_| {
+        let is_first = !has_failed.swap(true, std::sync::atomic::Ordering::Relaxed);
+        if is_first {
+            ProxyAction::Reject(503)
+        } else {
+            ProxyAction::Respond(200, &[], r#"{"access_token": "second"}"#)
+        }
+    });
+
+    let file = json!({
+        "type": "external_account",
+        "audience": "//iam.googleapis.com/projects/1",
+        "subject_token_type": "urn:ietf:params:oauth:token-type:jwt",
+        "token_url": token_service.endpoint(),
+        "credential_source": {"file": "token"},
+    });
+    std::fs::write(dir.path().join("token"), "jwt").unwrap();
+    std::fs::write(dir.path().join("credentials.json"), file.to_string()).unwrap();
+
+    assert_eq!(
+        clouds.login(dir.path(), GCS, &[("GOOGLE_APPLICATION_CREDENTIALS", "credentials.json")]),
+        "Bearer second"
+    );
+}
+
 /// S2.
 #[test]
 fn a_refused_identity_is_not_an_empty_store() {

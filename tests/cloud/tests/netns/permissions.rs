@@ -67,7 +67,9 @@ fn doctor_names_each_missing_permission() -> Result<()> {
         let output = doctor()?;
         let report = text(&output);
         let named = report.lines().any(|line| line.contains(action) && !text(&healthy).contains(line));
-        if output.status.code() != Some(1) || !named {
+        // The policies of older releases lack the permissions for old versions, so their absence is only a warning.
+        let expected_code = i32::from(!action.contains("Version"));
+        if output.status.code() != Some(expected_code) || !named {
             missed.push(format!("without {action}, {}:\n{report}", output.status));
         }
     }

@@ -2,8 +2,8 @@
 
 use super::*;
 use crate::fixtures::{LINEAGE, metadata};
-use crate::spy_store::SpyStore;
-use e2d_backup::replica::{Copier, DeltaCopier, KeyedStore, Reach, ReplicaError, Route};
+use crate::spy_store::{Quirk, SpyStore};
+use e2d_backup::replica::{Copier, DeltaCopier, KeyedStore, Reach, ReplicaError, Route, follow_updates};
 use e2d_backup::restorable::{Auditor, Depth, find_gap};
 use e2d_backup::snapshot::{self, Compression, Part, SnapshotForm, StoredSnapshot};
 use e2d_backup::store::{Condition, DirectoryStore, Prefix, RootPolicy};
@@ -25,7 +25,11 @@ struct Stores {
 impl Stores {
     /// Creates a source with a lineage object, and an empty replica with another key.
     async fn new() -> Self {
-        let (base, spy) = (base(), SpyStore::new(MemoryStore::new(), None));
+        Self::with_quirk(None).await
+    }
+
+    async fn with_quirk(quirk: Option<Quirk>) -> Self {
+        let (base, spy) = (base(), SpyStore::new(MemoryStore::new(), quirk));
         let store = Arc::new(DirectoryStore::new(base.path.with_file_name("source"), RootPolicy::Create));
         let claim = serde_json::json!({
             "nonce": Nonce(1), "by": NodeId(1), "kind": "adopt", "founders": [], "evidence": [], "adopted": STREAM.cluster,
@@ -148,6 +152,46 @@ async fn a_replica_that_is_ahead_of_its_source_is_refused() {
     let key = Key::new(lineage::REPLICA_KEY).unwrap();
     stores.spy.put(&key, later.to_string().as_bytes(), Condition::Absent).await.unwrap();
     assert!(matches!(stores.copy(NOW).await, Err(ReplicaError::LaterEpoch { .. })));
+}
+
+#[tokio::test]
+async fn an_immutable_replica_follows_the_lineage_object() {
+    let stores = Stores::with_quirk(Some(Quirk::Immutable)).await;
+    let source = &*stores.route.source.store;
+    stores.snapshot(0).await;
+    stores.copy(NOW).await.unwrap();
+
+    for seq in 2..5 {
+        let object = lineage::read(source).await.unwrap().unwrap();
+        let mut later: serde_json::Value = serde_json::from_slice(&object.bytes).unwrap();
+        later["seq"] = seq.into();
+        lineage::write(source, later.to_string().as_bytes(), Condition::Matches(object.version)).await.unwrap();
+
+        stores.copy(NOW).await.unwrap();
+
+        let reader = follow_updates(stores.spy.clone()).await.unwrap();
+        assert_eq!(lineage::read_copy(&*reader).await.unwrap().unwrap().bytes, later.to_string().as_bytes());
+    }
+}
+
+#[tokio::test]
+async fn an_update_of_an_immutable_replica_is_conditional_and_yields_to_an_overwrite() {
+    let stores = Stores::with_quirk(Some(Quirk::Immutable)).await;
+    let (replica, key) = (&stores.route.replica.store, Key::new(lineage::REPLICA_KEY).unwrap());
+    let mut version = replica.put(&key, b"first", Condition::Absent).await.unwrap();
+
+    for content in ["second", "third"] {
+        let outdated = Condition::Matches(version);
+        version = replica.put(&key, content.as_bytes(), outdated.clone()).await.unwrap();
+
+        let error = replica.put(&key, b"lost", outdated).await.unwrap_err();
+        assert!(matches!(error, e2d_backup::store::StoreError::Conflict { .. }), "{error:?}");
+        assert_eq!(replica.get(&key, 100).await.unwrap().unwrap().bytes, content.as_bytes());
+    }
+
+    // An older release does this once the retention period has ended.
+    stores.spy.memory.insert(key.clone(), "overwritten");
+    assert_eq!(replica.get(&key, 100).await.unwrap().unwrap().bytes, b"overwritten");
 }
 
 #[tokio::test]

@@ -12,4 +12,5 @@ pub(super) enum Code {
     NameUnconfirmed,
     OtherHistoryLive,
     PeerPortBlocked,
+    StoreEmptied,
 }

@@ -5,6 +5,7 @@ mod tests;
 
 use super::AgentStoreError;
 use crate::store::agent_store::{has_lease, infer_lineage, key, prefix};
+use crate::store::misuse::refuse_inner_directory;
 use e2d_agent::lineage::{Epochs, NewEpoch, Recorded};
 use e2d_backup::catalogue::{self, Reader};
 use e2d_backup::keys::Keys;
@@ -88,6 +89,7 @@ async fn recover(store: &Arc<dyn Store>, keys: &Keys, is_truncated: bool) -> Res
     let contents = catalogue::read_snapshots(store, keys).await?;
     let is_empty = contents.archives.is_empty() && contents.others() == OtherBackups::Nothing && !is_truncated;
     if is_empty {
+        refuse_inner_directory(&**store).await?;
         return Ok(None);
     }
 

@@ -105,6 +105,16 @@ table! {
         .allowed("a profile in the AWS configuration files", "read-only")
         .parse_with(printable_ascii);
 
+    RESTORE_AS_OF: Timestamp = Decl::new(Section::Snapshots, "restore-as-of", "TIME", "Bootstrap a new cluster from the backups that a versioned bucket had at this time")
+        .derived_default("the current objects")
+        .detail(
+            "This reads the old versions of the `restore-from` store, or without that setting, those of `snapshot-url` \
+             after it was emptied. `e2d snapshot versions` finds the time. Set this on every node. It is ignored once \
+             `snapshot-url` has a lineage.",
+        )
+        .allowed("an RFC 3339 time", "2026-11-22T03:00:00Z")
+        .parse_with(time);
+
     RESTORE_AT: Timestamp = Decl::new(Section::Snapshots, "restore-at", "TIME", "Point in time for `restore-from`")
         .derived_default("the latest backup")
         .allowed("an RFC 3339 time", "2026-11-22T03:00:00Z")

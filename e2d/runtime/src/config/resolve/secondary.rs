@@ -87,15 +87,42 @@ impl Reader<'_> {
             (None, Some((revision, _))) => RestorePoint::Revision(revision),
             (None, None) => RestorePoint::Latest,
         };
-        let Some(access) = self.store_access(&SOURCE, site)? else { return Ok(None) };
+        let as_of = self.optional(&keys::RESTORE_AS_OF)?.map(|(time, _)| time);
+
+        let Some(access) = self.restore_source(site, as_of.is_some())? else { return Ok(None) };
         if replica.is_some_and(|replica| replica.access.url == access.url && replica.access.profile == access.profile) {
             let hint = "the new cluster has a new lineage, so set --snapshot-replica-url to an empty store, or to none";
             self.reject(&SOURCE.url.decl, "it is also this cluster's replica", hint)?;
         }
         if self.one(&keys::IMPORT)?.0 {
             self.reject(&SOURCE.url.decl, "--import is set too", "remove one of the two")?;
+            self.reject(&keys::RESTORE_AS_OF.decl, "--import is set too", "remove one of the two")?;
         }
-        Ok(Some(RestoreFrom { access, point, allows_auth_rollback }))
+        Ok(Some(RestoreFrom { access, as_of, point, allows_auth_rollback }))
+    }
+
+    /// With `--restore-as-of`, the source may be the past of the primary store, and is that by default.
+    fn restore_source(&mut self, site: &SiteConfig, is_past: bool) -> Read<Option<StoreAccess>> {
+        let names_other_store = self.optional(SOURCE.url)?.is_some_and(|(url, _)| url != site.store)
+            || self.optional(SOURCE.profile)?.is_some();
+        let access = if is_past && !names_other_store {
+            for key in [&SOURCE.files.decl, &SOURCE.passphrases.decl, &SOURCE.kms.decl] {
+                self.reject(
+                    key,
+                    "the source is the backup store itself",
+                    "pass its keys as those of the backup store",
+                )?;
+            }
+            Some(StoreAccess { is_primary: false, ..site.store_access() })
+        } else {
+            self.store_access(&SOURCE, site)?
+        };
+
+        if access.as_ref().is_some_and(|access| !access.url.is_remote()) {
+            let hint = "name the bucket in --snapshot-url or --restore-from, or remove this setting";
+            self.reject(&keys::RESTORE_AS_OF.decl, "only a bucket keeps old versions", hint)?;
+        }
+        Ok(access)
     }
 
     /// Reads the URL, master keys and AWS profile of a secondary backup store: the replica or the `--restore-from`

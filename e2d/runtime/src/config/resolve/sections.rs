@@ -55,6 +55,7 @@ impl Reader<'_> {
             data_dir,
             data_disk: data_disk?,
             store,
+            as_of: None,
             aws: aws?,
             sse: sse?.map(|(sse, _)| sse),
             upload_limit: NonZeroU64::new(upload_limit?.0),

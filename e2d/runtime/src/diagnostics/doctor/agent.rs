@@ -1,6 +1,6 @@
 //! The checks for `e2d agent`, which needs no etcd binary, data disk, peers or cluster keys.
 
-use super::{Check, Checks, cluster, restorable, secondary, store};
+use super::{Check, Checks, cluster, restorable, secondary, store, survival};
 use crate::admin::AdminCallError;
 use crate::agent::source;
 use crate::agent::writer;
@@ -27,6 +27,7 @@ pub async fn run(config: &AgentConfig, names_etcd: bool, status: &Result<StatusR
         }
     }
     Box::pin(restorable::run(&mut checks, site, config.replica.as_ref(), status.as_ref().ok())).await;
+    Box::pin(survival::run(&mut checks, site, config.replica.as_ref())).await;
 
     match status {
         Ok(reply) => {

@@ -1,6 +1,6 @@
 //! Checks of the backup replica, and of the store of `--restore-from`.
 
-use super::store::{backup_keys, check_access};
+use super::store::{REPLACE_OBJECTS, backup_keys, check_access};
 use super::{Check, Checks, Status};
 use crate::config::{Replica, RestoreFrom, RunConfig, SiteConfig};
 use crate::engine::restore_from;
@@ -58,14 +58,13 @@ pub(super) async fn check_replica(
 
 fn for_replica(check: Check) -> Check {
     let name = format!("replica {}", check.name.trim_start_matches("backup "));
-    let is_delete = matches!(check.name.as_str(), "s3:DeleteObject" | "delete objects");
-    if is_delete && check.status == Status::Fail {
-        return Check {
-            name,
-            status: Status::Ok,
-            detail: "denied, so e2d does not prune the replica".into(),
-            fix: None,
-        };
+    let consequence = match check.name.as_str() {
+        "s3:DeleteObject" | "delete objects" => Some("denied, so e2d does not prune the replica"),
+        REPLACE_OBJECTS => Some("denied, so e2d only creates objects in the replica"),
+        _ => None,
+    };
+    if let Some(detail) = consequence.filter(|_| check.status == Status::Fail) {
+        return Check { name, status: Status::Ok, detail: detail.into(), fix: None };
     }
     Check { name, fix: check.fix.map(|fix| fix.replace("--snapshot-url", "--snapshot-replica-url")), ..check }
 }

@@ -3,19 +3,25 @@
 use super::{Checks, grant};
 use crate::config::store::Location;
 use crate::config::{SiteConfig, StoreAccess};
-use crate::store;
+use crate::store::{self, misuse};
 use camino::Utf8Path;
 use e2d_aws::S3Store;
+use e2d_backup::catalogue::{self, Contents};
 use e2d_backup::keys::{Keys, MasterKey as _, Secret};
-use e2d_backup::store::{RuleMode, Store as _, StoreError};
-use e2d_backup::{catalogue, lineage};
+use e2d_backup::lineage;
+use e2d_backup::store::{RuleMode, Store, StoreError};
 use e2d_cloud::{CloudStore, CloudUrl};
+use e2d_core::state::lineage::Lineage;
 use e2d_support::error::chain;
+use e2d_versions::{Emptied, Probes as _};
 use std::io::{self, ErrorKind, Write as _};
 
 const PROBE_BYTES: usize = 8192;
 const NAME: &str = "backup store";
 const LIFECYCLE_RULES: &str = "lifecycle rules";
+pub(super) const REPLACE_OBJECTS: &str = "replace objects";
+const IMMUTABLE_FIX: &str = "a restore must replace an object, so use a bucket without a retention policy, and \
+    credentials that may overwrite; to restore this store, pass it as --restore-from";
 const OWN_CHECK: &str = "make sure that no rule deletes or archives the backups";
 const CONNECTIVITY_FIX: &str = "check --snapshot-url, the credentials and the network path to the store";
 const KEY_FIX: &str = "check --snapshot-key-file, --snapshot-passphrase-file and --snapshot-kms-key";
@@ -44,6 +50,8 @@ pub(super) async fn run(checks: &mut Checks, site: &SiteConfig, lifecycle: Optio
         Err(error) => return checks.fail("snapshots", chain(&error), CONNECTIVITY_FIX),
     };
 
+    expectations(checks, site, &*store, &contents).await;
+
     // A snapshot that has lost its data key is damaged. Any other unreadable one suggests a wrong master key.
     if let Some(unreadable) = contents.unreadable.iter().rfind(|snapshot| !snapshot.has_lost_its_key()) {
         checks.fail("snapshots", format!("cannot open {}: {}", unreadable.name, unreadable.reason), KEY_FIX);
@@ -53,6 +61,28 @@ pub(super) async fn run(checks: &mut Checks, site: &SiteConfig, lifecycle: Optio
         checks.warn("snapshots", format!("{} is damaged: {}", damaged.name, damaged.reason), "run `e2d snapshot save`");
     } else {
         checks.ok("snapshots", format!("{} in {}", contents.archives.len(), store.describe()));
+    }
+}
+
+/// Reports a store that was emptied, is a part of another one, or has an import that no cluster will use.
+async fn expectations(checks: &mut Checks, site: &SiteConfig, store: &dyn Store, contents: &Contents) {
+    if let Ok(Some(object)) = lineage::read(store).await {
+        let lineage = Lineage::decode(&object.bytes).ok();
+        if let Some(detail) = lineage.and_then(|(lineage, _)| misuse::unused_import(contents, &lineage)) {
+            checks.warn("import", detail, "to start from it, import that file into an empty store");
+        }
+        return;
+    }
+
+    if let Err(error) = misuse::refuse_inner_directory(store).await {
+        return checks.fail(NAME, chain(&error), "correct --snapshot-url");
+    }
+    if let Ok(versions) = store::versions::of_site(site)
+        && let Ok(Some(emptied)) = Emptied::find(&*versions).await
+        && !emptied.is_accepted(store).await.unwrap_or(false)
+    {
+        let detail = format!("the lineage object of {} was deleted, and exists as an old version", store.describe());
+        checks.warn(NAME, detail, "run `e2d snapshot versions`, which shows how to recover the backups");
     }
 }
 
@@ -166,6 +196,9 @@ async fn cloud(checks: &mut Checks, store: &CloudStore, url: &CloudUrl) -> bool 
     if is_allowed {
         let enforced = store.check_conditional_writes().await.map(|()| "enforced");
         checks.result("conditional writes", enforced, "use a server that supports conditional writes");
+    }
+    if let Ok(Some(refusal)) = store.try_replacement().await {
+        checks.fail(REPLACE_OBJECTS, chain(&refusal), IMMUTABLE_FIX);
     }
     checks.ok(LIFECYCLE_RULES, format!("not checked in {}; {OWN_CHECK}", url.provider()));
     is_allowed

@@ -3,9 +3,10 @@
 
 use crate::code::Code;
 use crate::config::RestoreFrom;
+use crate::store::misuse::began_without_import;
 use e2d_backup::store::{Condition, Key, Store};
-use e2d_core::base::id::{Epoch, LineageId};
-use e2d_core::state::lineage::{ClaimKind, Lineage};
+use e2d_core::base::id::LineageId;
+use e2d_core::state::lineage::Lineage;
 use e2d_support::error::chain;
 
 const MAX_BYTES: usize = 4096;
@@ -35,9 +36,7 @@ pub(crate) async fn is_other(store: &dyn Store, lineage: &Lineage, source: &str)
     }
 
     // Releases before 0.3.0 wrote no record.
-    let past = lineage.history.iter().map(|past| (past.epoch, past.kind));
-    let mut epochs = past.chain([(lineage.epoch, lineage.claim.kind)]);
-    epochs.any(|(epoch, kind)| epoch == Epoch(1) && matches!(kind, ClaimKind::Birth | ClaimKind::Adopt))
+    began_without_import(lineage)
 }
 
 /// Logs that `--restore-from` has no effect on a store with this lineage.

@@ -70,6 +70,7 @@ mod tests {
             data_dir,
             data_disk: data_disk.map(Utf8PathBuf::from),
             store: Location::None,
+            as_of: None,
             aws: AwsOptions::default(),
             archive_keys: BackupKeys::default(),
             ca_key: None,

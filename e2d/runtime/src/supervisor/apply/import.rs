@@ -32,7 +32,8 @@ impl Executor {
         let node = world.node().ok_or("this node has no ID yet")?;
 
         if let Some(settings) = &self.context.config.cluster.restore_from {
-            let failed = |error| format!("--restore-from: {}", chain(&error));
+            let flag = if settings.as_of.is_some() { "--restore-as-of" } else { "--restore-from" };
+            let failed = |error| format!("{flag}: {}", chain(&error));
             let selected = restore_from::select(settings, site, scratch).await.map_err(failed)?;
             let snapshot = selected.import((&**store, keys), scratch).await.map_err(failed)?;
             self.context.engine()?.verify(&**store, &snapshot, node).await.map_err(|error| error.to_string())?;

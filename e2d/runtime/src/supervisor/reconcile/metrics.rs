@@ -198,6 +198,18 @@ impl Reconciler {
         // An unreadable replica blocks a bootstrap, so this error matters only until a cluster exists.
         if self.world.lineage().is_none() {
             advice.extend(self.backups.replica_error.clone());
+            advice.extend(self.backups.emptied_advice.clone());
+        }
+        advice.extend(self.backups.unused_import.clone());
+
+        let lacks_backups = blocked.iter().any(|Blocked { wait, .. }| {
+            matches!(
+                wait.released(),
+                Reason::SnapshotDamaged { .. } | Reason::NoArchive | Reason::BackupsWithoutLineage
+            )
+        });
+        if lacks_backups && context.config.site.store.is_remote() {
+            advice.push("if backups were deleted from a versioned bucket, `e2d snapshot versions` shows how to recover them without a loss".into());
         }
 
         let daemon = live::Daemon {

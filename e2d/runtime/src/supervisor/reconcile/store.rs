@@ -51,6 +51,7 @@ impl Reconciler {
                 if let Some(in_use) = &poll.replica_in_use {
                     self.on_replica_read(in_use);
                 }
+                self.backups.on_poll(&poll);
                 progress::on_poll(&mut self.world, Arc::make_mut(&mut self.metrics.numbers), poll);
             }
             Err(error) => {

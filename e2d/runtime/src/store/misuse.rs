@@ -1,0 +1,76 @@
+//! Recognizes a backup store that does not hold what its operator expects.
+
+use e2d_backup::catalogue::Contents;
+use e2d_backup::delta::{self, DeltaName};
+use e2d_backup::snapshot::{self, SnapshotName};
+use e2d_backup::store::{Key, Prefix, Store, StoreError};
+use e2d_core::base::id::Epoch;
+use e2d_core::state::lineage::{ClaimKind, Lineage};
+
+/// Fails if the store's URL is that of a directory inside another backup store, and names that store.
+pub(crate) async fn refuse_inner_directory(store: &dyn Store) -> Result<(), StoreError> {
+    let url = store.describe();
+    let inner_start = [snapshot::PREFIX, delta::PREFIX].iter().filter_map(|name| url.rfind(&format!("/{name}"))).max();
+    let Some((outer, inner)) = inner_start.map(|slash| url.split_at(slash + 1)) else { return Ok(()) };
+
+    // A user may name a directory `archives` too, so its objects decide.
+    let is_backup = |key: &Key| {
+        let key = Key::new(format!("{inner}{key}"));
+        key.is_ok_and(|key| SnapshotName::parse(&key).is_some() || DeltaName::parse(&key).is_some())
+    };
+    let page = store.list(&Prefix::default(), None, 10).await?;
+    if !page.entries.iter().any(|entry| is_backup(&entry.key)) {
+        return Ok(());
+    }
+
+    let source = format!("this is a directory inside a backup store, so use that store's URL, {outer}").into();
+    Err(StoreError::Malformed { object: url, source })
+}
+
+/// Describes an import that the store's cluster did not start from, because that cluster already had data.
+pub(crate) fn unused_import(contents: &Contents, lineage: &Lineage) -> Option<String> {
+    let imports = contents.archives.iter().filter(|listed| listed.archive.manifest.epoch == Epoch(0));
+    let import = imports.rev().find(|listed| listed.archive.manifest.lineage != lineage.lineage)?;
+
+    let (id, revision) = (import.archive.id, import.revision());
+    began_without_import(lineage).then(|| {
+        format!(
+            "the backup store has an imported snapshot at revision {revision}, which this cluster did not start from; \
+             e2d keeps it, and `e2d snapshot export {id} --to import.db` saves it"
+        )
+    })
+}
+
+/// Returns `false` if the lineage object no longer lists its first epoch.
+pub(crate) fn began_without_import(lineage: &Lineage) -> bool {
+    let past = lineage.history.iter().map(|past| (past.epoch, past.kind));
+    let mut epochs = past.chain([(lineage.epoch, lineage.claim.kind)]);
+    epochs.any(|(epoch, kind)| epoch == Epoch(1) && matches!(kind, ClaimKind::Birth | ClaimKind::Adopt))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use e2d_backup::store::{Condition, DirectoryStore, RootPolicy};
+
+    const MANIFEST: &str =
+        "archives/00000000000000000001/00000000000000000007-000000000000000000000000000000ab.manifest";
+
+    #[tokio::test]
+    async fn only_a_directory_of_another_store_is_refused() {
+        let scratch = tempfile::tempdir().unwrap();
+        let root = camino::Utf8Path::from_path(scratch.path()).unwrap();
+        let open = |path: &str| DirectoryStore::new(root.join(path), RootPolicy::MustExist);
+        for key in [format!("prod/{MANIFEST}"), format!("archives/{MANIFEST}")] {
+            open("").put(&Key::new(key).unwrap(), b"", Condition::Absent).await.unwrap();
+        }
+
+        for inner in ["prod/archives", "prod/archives/00000000000000000001"] {
+            let error = refuse_inner_directory(&open(inner)).await.unwrap_err();
+            assert!(e2d_support::error::chain(&error).ends_with(&open("prod").describe()), "{error:?}");
+        }
+        for store in ["prod", "archives"] {
+            refuse_inner_directory(&open(store)).await.unwrap();
+        }
+    }
+}
