@@ -102,12 +102,14 @@ Resources:
                 Action:
                   - s3:GetLifecycleConfiguration
                   - s3:ListBucket
+                  - s3:ListBucketVersions
                 Resource: !GetAtt Bucket.Arn
               - Effect: Allow
                 Action:
                   - s3:AbortMultipartUpload
                   - s3:DeleteObject
                   - s3:GetObject
+                  - s3:GetObjectVersion
                   - s3:PutObject
                 Resource: !Sub ${Bucket.Arn}/etcd/*
         - PolicyName: boot

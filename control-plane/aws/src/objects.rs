@@ -30,6 +30,24 @@ impl Aws {
         Ok(false)
     }
 
+    /// Returns whether a versioned bucket has any version of an object, current or not.
+    pub async fn has_version(&self, bucket: &str, key: &str) -> Result<bool, AwsError> {
+        let request = self.s3().list_object_versions().bucket(bucket).prefix(key);
+        let page = request.send().await.action("s3:ListBucketVersions")?;
+        Ok(page.versions().iter().any(|version| version.key() == Some(key)))
+    }
+
+    /// Deletes the objects below `prefix`, and leaves their versions to the lifecycle rules. Object Lock allows that.
+    pub async fn delete_objects(&self, bucket: &str, prefix: &str) -> Result<(), AwsError> {
+        let mut pages = self.s3().list_objects_v2().bucket(bucket).prefix(prefix).into_paginator().send();
+        while let Some(page) = pages.try_next().await.action("s3:ListBucket")? {
+            for object in page.contents.into_iter().flatten() {
+                self.s3().delete_object().bucket(bucket).set_key(object.key).send().await.action("s3:DeleteObject")?;
+            }
+        }
+        Ok(())
+    }
+
     /// Uploads a text object.
     pub async fn upload_text(&self, bucket: &str, key: &str, text: &str) -> Result<(), AwsError> {
         self.upload(bucket, key, text.as_bytes().to_vec().into()).await

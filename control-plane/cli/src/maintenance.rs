@@ -7,6 +7,7 @@ use clap::Args;
 use control_plane_runtime::code::Code;
 use control_plane_runtime::deploy::cloudformation::{Layer, StackClient};
 use control_plane_runtime::deploy::deployed::{Deployed, Target};
+use control_plane_runtime::deploy::emptied;
 use control_plane_runtime::deploy::maintenance::{
     Clients, Controller, RollOptions, Scope, Task, Worker, World, roll_order, workers_to_replace,
 };
@@ -236,6 +237,7 @@ impl PauseArgs {
 impl ResumeArgs {
     pub(super) fn run(self) -> Result<(), Failure> {
         self.common.target.run(async |target| {
+            emptied::check(&target).await?;
             self.common.execute(&target, "resume", Task::Resume { force: self.force }).await?;
 
             let clients = Clients::new(&Deployed::load(&target).await?).await?;

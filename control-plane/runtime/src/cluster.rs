@@ -4,6 +4,7 @@
 //! become the JSON Schema and the reference page. A field that `boot` reads must also be listed in `cluster/stack.rs`.
 
 mod addons;
+mod backup_lock;
 mod check;
 mod common;
 pub(crate) mod components;
@@ -25,6 +26,7 @@ pub mod versions;
 mod workers;
 
 pub use self::addons::AddonFacts;
+pub use backup_lock::{BackupLock, LockMode};
 pub use check::Problem;
 pub(crate) use check::is_domain;
 pub use components::{Components, OidcProvider, PodSecurity};
@@ -282,6 +284,10 @@ pub struct Cluster {
     /// Keeps a copy of the backups and secrets in a second region, for `control-plane up --restore-from`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub backup_replica: Option<BackupReplica>,
+    /// Protects the backups and their replica with S3 Object Lock, which cannot be turned off again. All clusters of the
+    /// file must have the same value.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub backup_lock: Option<BackupLock>,
     /// Whether machines run the SSM agent, for shell access without SSH.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub session_manager: bool,

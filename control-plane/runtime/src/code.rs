@@ -96,6 +96,8 @@ pub enum Code {
     FinalSnapshotFailed,
     ClusterKeyUnusable,
     BucketNotManaged,
+    BackupsDeleted,
+    BackupsLocked,
     InstanceTypeUnavailable,
     ImageNotFound,
     HostedZoneUnusable,

@@ -10,6 +10,7 @@ pub mod discovery;
 pub mod disks;
 pub mod doctor;
 pub mod down;
+pub mod emptied;
 pub mod history;
 pub mod kubeconfig;
 pub mod maintenance;

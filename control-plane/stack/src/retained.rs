@@ -1,7 +1,7 @@
 //! The two stacks that outlive a cluster: its backup bucket, and the KMS key that encrypts its secrets and backups.
 
 use crate::policy::{allow, deny, document};
-use crate::template::tag_list;
+use crate::template::{Resource, tag_list};
 use crate::{Config, OPERATIONS_PREFIX, Template};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -39,6 +39,26 @@ pub fn backups_template(config: &Config, account_id: &str) -> Template {
 
     template.output("Bucket", bucket.reference());
     template
+}
+
+impl Template {
+    /// Turns on Object Lock in a [`backups_template`]. Each new version is locked for `days`, unless that is 0. `mode` is
+    /// `GOVERNANCE` or `COMPLIANCE`.
+    ///
+    /// The lifecycle rules need no change, because they delete a version only once its lock has ended.
+    #[must_use]
+    pub fn with_object_lock(mut self, mode: &str, days: u32) -> Self {
+        let mut configuration = json!({"ObjectLockEnabled": "Enabled"});
+        if days > 0 {
+            configuration["Rule"] = json!({"DefaultRetention": {"Mode": mode, "Days": days}});
+        }
+
+        let bucket = Resource::named("Bucket");
+        self.set_property(&bucket, "ObjectLockEnabled", true.into());
+        self.set_property(&bucket, "ObjectLockConfiguration", configuration);
+        self.output("LockDays", days.to_string());
+        self
+    }
 }
 
 /// Renders the cluster's KMS key. Unlike with `aws/ssm`, permission to read a parameter is not enough to decrypt it.

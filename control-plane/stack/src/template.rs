@@ -24,6 +24,10 @@ pub struct Template {
 pub(crate) struct Resource(String);
 
 impl Resource {
+    pub(crate) fn named(id: &str) -> Self {
+        Self(id.into())
+    }
+
     pub(crate) fn reference(&self) -> Value {
         json!({"Ref": self})
     }

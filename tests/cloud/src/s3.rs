@@ -18,6 +18,7 @@ pub(crate) fn access(head: &Parts, body: &[u8]) -> Access {
         "uploadId",
         "policy",
         "publicAccessBlock",
+        "object-lock",
         "versionId",
     ];
     let subresource = subresources.into_iter().find(|name| query.params.contains_key(*name)).unwrap_or_default();
@@ -27,6 +28,7 @@ pub(crate) fn access(head: &Parts, body: &[u8]) -> Access {
         ("PUT", "lifecycle") => ("PutBucketLifecycleConfiguration", "PutLifecycleConfiguration"),
         ("DELETE", "lifecycle") => ("DeleteBucketLifecycle", "PutLifecycleConfiguration"),
         ("GET", "versioning") => ("GetBucketVersioning", "GetBucketVersioning"),
+        ("GET", "object-lock") => ("GetObjectLockConfiguration", "GetBucketObjectLockConfiguration"),
         ("GET", "policy") => ("GetBucketPolicy", "GetBucketPolicy"),
         ("GET", "publicAccessBlock") => ("GetPublicAccessBlock", "GetBucketPublicAccessBlock"),
         ("GET", "versionId") => ("GetObject", "GetObjectVersion"),

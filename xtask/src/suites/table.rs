@@ -74,7 +74,11 @@ const SUITES: [Suite; 22] = [
     Suite { name: "serving", selectors: &[module(STACK, "lifecycle::slow::serving")] },
     Suite {
         name: "restore",
-        selectors: &[module(STACK, "lifecycle::slow::procedures"), module(STACK, "lifecycle::slow::region_loss")],
+        selectors: &[
+            module(STACK, "lifecycle::slow::procedures"),
+            module(STACK, "lifecycle::slow::region_loss"),
+            module(STACK, "lifecycle::slow::emptied_bucket"),
+        ],
     },
     Suite { name: "lifecycle", selectors: &[module(STACK, "lifecycle")] },
     Suite { name: "provision", selectors: &[all(STACK), module("e2d-tests-stack::templates", "slow")] },
@@ -90,6 +94,7 @@ const SUITES: [Suite; 22] = [
             all("e2d-cloud::stores"),
             module("e2d-tests-cli::netns", "compatibility::stores::slow"),
             module("e2d-aws::s3", "servers"),
+            module("e2d::process", "old_versions::slow"),
             module("e2d-tests-etcd::netns", "store_servers"),
         ],
     },
@@ -142,6 +147,7 @@ const SUITES: [Suite; 22] = [
             all("e2d-tests-cli"),
             all("e2d-tests-cloud"),
             all("e2d-tests-stack"),
+            all("e2d-versions"),
             all("xtask"),
         ],
     },

@@ -46,6 +46,7 @@ pub(super) fn problems(file: &ClusterFile) -> Vec<Problem> {
         messages.extend(workers::problems(cluster));
         messages.extend(components::problems(cluster));
         messages.extend(super::customization::problem(file, cluster));
+        messages.extend(super::backup_lock::problem(file, cluster));
         messages.extend(cluster.datadog_problem());
 
         let is_duplicate = !names.insert(name.clone());

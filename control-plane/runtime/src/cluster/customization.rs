@@ -12,7 +12,11 @@ impl ClusterFile {
             shared.retain(|key, value| tags.get(key) == Some(&*value));
         }
 
-        backups_template(config, account).with_tags(&shared)
+        let template = backups_template(config, account).with_tags(&shared);
+        match self.clusters.iter().find_map(|cluster| cluster.backup_lock) {
+            Some(lock) => template.with_object_lock(lock.aws_mode(), lock.days),
+            None => template,
+        }
     }
 }
 

@@ -7,6 +7,7 @@ mod access;
 mod addon_checks;
 pub mod api_load_balancer;
 mod apply;
+mod backup_lock;
 mod compatibility;
 mod desired;
 mod diff;

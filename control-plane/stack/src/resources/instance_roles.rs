@@ -213,8 +213,12 @@ fn other_stores(stack: &Builder<'_>) -> Vec<Statement> {
     if let Some(source) = &stack.features.restore_source {
         let bucket = source.bucket_arn(account);
         let objects = format!("{bucket}/{}*", source.backup_prefix());
-        permissions
-            .extend([allow(&["s3:GetObject", "s3:ListBucket"]).on(objects).on(bucket), key(source, &["kms:Decrypt"])]);
+        permissions.extend([
+            allow(&["s3:GetObject", "s3:GetObjectVersion", "s3:ListBucket", "s3:ListBucketVersions"])
+                .on(objects)
+                .on(bucket),
+            key(source, &["kms:Decrypt"]),
+        ]);
     }
     permissions
 }
@@ -223,8 +227,8 @@ fn backups(names: &Names, account: &str) -> Vec<Statement> {
     let bucket = names.bucket_arn(account);
     vec![
         // Without unconditional ListBucket, S3 can report a missing object as access denied.
-        allow(&["s3:GetLifecycleConfiguration", "s3:ListBucket"]).on(bucket.as_str()),
-        allow(&["s3:AbortMultipartUpload", "s3:DeleteObject", "s3:GetObject", "s3:PutObject"])
+        allow(&["s3:GetLifecycleConfiguration", "s3:ListBucket", "s3:ListBucketVersions"]).on(bucket.as_str()),
+        allow(&["s3:AbortMultipartUpload", "s3:DeleteObject", "s3:GetObject", "s3:GetObjectVersion", "s3:PutObject"])
             .on(format!("{bucket}/{}*", names.backup_prefix())),
         // Explicit, so that a policy attached later cannot make deletions permanent.
         deny(&["s3:DeleteObjectVersion"]).on(format!("{bucket}/*")),

@@ -26,6 +26,15 @@ pub(super) fn apply(moto: &Moto, bucket: &mut Resource, generated: &str) -> Resu
         body.children = children;
         moto.send("s3", &format!("PUT /{name}?{subresource}"), &body.to_string())?;
     }
+    // S3 requires versioning first.
+    if let Some(lock) = bucket.properties.get("ObjectLockConfiguration") {
+        let mut body = Element::new("ObjectLockConfiguration", &[("ObjectLockEnabled", "Enabled")]);
+        for (field, value) in entries(&lock["Rule"]["DefaultRetention"]) {
+            body.set(&format!("Rule/DefaultRetention/{field}"), &scalar(value));
+        }
+        moto.send("s3", &format!("PUT /{name}?object-lock"), &body.to_string())?;
+    }
+
     bucket.attributes.insert("RegionalDomainName", format!("{name}.s3.{REGION}.amazonaws.com"));
     (bucket.arn, bucket.id) = (format!("arn:aws:s3:::{name}"), name);
     Ok(())

@@ -2,6 +2,7 @@
 
 mod account;
 mod slow {
+    mod bucket;
     mod changes;
     mod company;
     mod discovery;

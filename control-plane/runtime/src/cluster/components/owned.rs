@@ -103,7 +103,7 @@ pub(super) const E2D_SETTINGS: Table = &[
 ];
 
 /// The e2d settings that a cluster file may change. They are listed because e2d only warns about an unknown variable.
-pub(super) const TUNABLE_E2D_SETTINGS: [&str; 24] = [
+pub(super) const TUNABLE_E2D_SETTINGS: [&str; 25] = [
     "delta-interval",
     "delta-size",
     "drill-interval",
@@ -116,6 +116,7 @@ pub(super) const TUNABLE_E2D_SETTINGS: [&str; 24] = [
     "health-check-timeout",
     "log-format",
     "log-level",
+    "restore-as-of",
     "restore-at",
     "restore-from",
     "restore-from-kms-key",

@@ -45,7 +45,11 @@ impl<'a> Proposal<'a> {
         self.target.aws.upload_text(bucket, key, template).await?;
         let changes = self.submit(TemplateSource::Object { bucket, key }, is_new, tags.as_ref()).await;
         // CloudFormation keeps its own copy.
-        self.target.aws.delete_versions(bucket, key).await?;
+        if self.target.cluster.backup_lock.is_some() {
+            self.target.aws.delete_objects(bucket, key).await?;
+        } else {
+            self.target.aws.delete_versions(bucket, key).await?;
+        }
         changes
     }
 

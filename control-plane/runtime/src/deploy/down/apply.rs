@@ -60,6 +60,9 @@ impl Teardown<'_> {
             Action::DeleteStack(layer) => self.delete_stack(layer).await,
             Action::ResetRecord => self.lock()?.update(Record::reset).await,
             Action::UnpublishOutputs => self.delete_parameters(&self.observed.published).await,
+            Action::DeleteArtifacts if self.observed.lock_days().is_some() => {
+                Ok(self.target.aws.delete_objects(&self.observed.bucket, &names.artifact_prefix()).await?)
+            }
             Action::DeleteArtifacts => self.delete_prefix(&names.artifact_prefix()).await,
             Action::EmptyIssuerBucket => self.empty_issuer_bucket().await,
             Action::DeleteReleases => self.delete_parameters(&self.observed.releases).await,

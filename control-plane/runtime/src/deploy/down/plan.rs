@@ -93,6 +93,11 @@ impl Observed {
     pub(super) fn output(&self, layer: Layer, key: &str) -> Option<&String> {
         self.stack(layer)?.outputs.get(key)
     }
+
+    /// Returns for how long the bucket locks each new object. `None` without Object Lock.
+    pub(super) fn lock_days(&self) -> Option<u32> {
+        self.output(Layer::Backups, "LockDays")?.parse().ok()
+    }
 }
 
 /// Returns whether the VPC CNI created an interface.
@@ -119,6 +124,7 @@ pub(super) fn plan(observed: &Observed, mode: Mode) -> Result<Vec<Action>, Coded
     }
 
     check_stacks(observed, mode)?;
+    check_lock(observed, mode)?;
     check_balancers(observed)?;
     check_interfaces(observed)?;
     check_references(observed)?;
@@ -180,6 +186,17 @@ fn check_stacks(observed: &Observed, mode: Mode) -> Result<(), Coded> {
     };
     Err(Code::StackProtected.error(format!("stack {name} has termination protection")).hint(format!(
         "run `aws cloudformation update-termination-protection --no-enable-termination-protection --stack-name {name}`"
+    )))
+}
+
+/// The deletion would fail only after the controllers are gone, and without a final snapshot.
+fn check_lock(observed: &Observed, mode: Mode) -> Result<(), Coded> {
+    let Some(days @ 1..) = observed.lock_days().filter(|_| mode == Mode::DeleteBackups) else { return Ok(()) };
+
+    let message = format!("Object Lock keeps each backup in {} for {days} days", observed.bucket);
+    Err(Code::BackupsLocked.error(message).hint(format!(
+        "nothing was deleted; set `backup_lock.days` to 0, run `control-plane up` and `control-plane down`, and repeat \
+         this command after {days} days"
     )))
 }
 

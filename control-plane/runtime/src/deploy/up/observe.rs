@@ -1,5 +1,6 @@
 //! Reads the state of the account for the planner. Changes nothing.
 
+use super::backup_lock;
 use super::desired::{Desired, Request, object_key};
 use super::plan::Observed;
 use super::staging::{self, Controllers, Upgrade};
@@ -7,6 +8,7 @@ use super::{compatibility, issuer, min_sizes, origin, parameter_tags, preflight,
 use crate::cluster::{PLACEHOLDER_ISSUER, versions};
 use crate::deploy::cloudformation::{GROUP, Layer, StackState, physical_ids};
 use crate::deploy::deployed::{Deployed, Target};
+use crate::deploy::emptied;
 use crate::deploy::operation::Activity;
 use crate::deploy::{outputs, service_balancers};
 use crate::support::pool_key;
@@ -109,7 +111,23 @@ impl Survey {
         warnings.extend(certificate_warning(features));
         warnings.extend(label_warning(features));
         warnings.extend(survey.replica_warnings(request));
+        warnings.extend(survey.lock_warning(request)?);
+
+        if survey.observed.has_bucket && !survey.observed.has_backups && request.origin.is_none() {
+            emptied::check(target).await?;
+        }
         Ok(Self { warnings, ..survey })
+    }
+
+    fn lock_warning(&self, request: &Request) -> Result<Option<String>> {
+        let mut buckets = self.observed.bucket.clone();
+        if let Some(replica) = &request.replica {
+            buckets = format!("{buckets} and {}", replica.bucket());
+        }
+
+        let deployed = self.deployed_templates[Layer::Backups as usize].as_deref();
+        let lock = request.target.cluster.backup_lock;
+        Ok(backup_lock::review(lock, &buckets, deployed, self.desired.template(Layer::Backups))?)
     }
 
     /// Returns the desired template, without the minimum sizes that `up` sets itself.

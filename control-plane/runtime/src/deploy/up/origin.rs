@@ -6,6 +6,7 @@ use super::desired::Request;
 use crate::cluster::versions::minor;
 use crate::code::Code;
 use crate::deploy::deployed::{Admin, Target};
+use crate::deploy::emptied::AS_OF_SETTING;
 use crate::deploy::replica::{self, DESCRIPTION, Description, ORIGIN};
 use crate::error::Coded;
 use crate::support::{pods, pool_key, progress};
@@ -45,8 +46,8 @@ pub(super) async fn find(target: &Target, restore_from: Option<&Names>) -> Resul
     let Some(names) = restore_from else {
         let cluster = &target.cluster;
         // e2d's other `restore-*` settings select a point in a source, so they need one.
-        let lacks_restore_source = cluster.has_e2d_setting("restore-") && !cluster.has_e2d_setting("restore-from");
-        if lacks_restore_source {
+        let has_restore_source = cluster.has_e2d_setting("restore-from") || cluster.has_e2d_setting(AS_OF_SETTING);
+        if cluster.has_e2d_setting("restore-") && !has_restore_source {
             let message = "`components.e2d` has a restore point".into();
             return Err(refusal(message, "pass --restore-from, or remove it").into());
         }
@@ -56,7 +57,12 @@ pub(super) async fn find(target: &Target, restore_from: Option<&Names>) -> Resul
     // This is the first run with the flag. The replica must have both a description of its cluster and backups.
     let replica = target.at(names.clone()).await;
     let source = Description::read(&replica.aws, &names.secrets_path(), DESCRIPTION).await?;
-    let has_backups = replica::lineage(&replica, "replica").await?.is_some();
+    let has_backups = if target.cluster.has_e2d_setting(AS_OF_SETTING) {
+        source.is_some()
+            && replica.aws.has_version(&replica.bucket(), &format!("{}replica", names.backup_prefix())).await?
+    } else {
+        replica::lineage(&replica, "replica").await?.is_some()
+    };
     let source = match source {
         Some(source) if has_backups => source,
         _ => {

@@ -1,5 +1,6 @@
 //! The lifecycle test, which runs the steps in order on one cluster.
 
+mod emptied_bucket;
 mod kernel;
 mod procedures;
 mod region_loss;
