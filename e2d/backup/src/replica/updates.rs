@@ -11,27 +11,34 @@ use crate::store::{
 use crate::{auth, branches, lineage, liveness};
 use e2d_core::base::id::Digest;
 use e2d_core::state::branches::BranchId;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tokio::io::AsyncRead;
+use tokio::time::Instant;
 
 const PREFIX: &str = "updates/";
 /// The largest mutable object is the branch record.
 const MAX_BYTES: usize = 4 << 20;
+/// How long a store without updates is taken to have none. Most never get one, and a listing costs as much as a write.
+/// A writer that has missed one learns of it from its own conflict.
+const RECHECK_INTERVAL: Duration = Duration::from_mins(15);
 
 /// Returns a handle of a store that may be a replica, whose reads follow the updates of an immutable one.
 pub async fn follow_updates(store: Arc<dyn Store>) -> Result<Arc<dyn Store>, StoreError> {
+    Ok(if any_update_in(&*store).await? { with_updates(store) } else { store })
+}
+
+async fn any_update_in(store: &dyn Store) -> Result<bool, StoreError> {
     match store.list(&Prefix::trusted(PREFIX), None, 1).await {
-        Ok(page) if page.entries.is_empty() => Ok(store),
-        Ok(_) => Ok(with_updates(store)),
-        // Credentials that are limited to the prefixes of a primary store need not allow this one.
-        Err(error) if error.is_object_specific() => Ok(store),
+        Ok(page) => Ok(!page.entries.is_empty()),
+        // Credentials that are limited to the prefixes of older releases do not allow this one.
+        Err(error) if error.is_object_specific() => Ok(false),
         Err(error) => Err(error),
     }
 }
 
 pub(super) fn with_updates(store: Arc<dyn Store>) -> Arc<dyn Store> {
-    Arc::new(Updatable(store))
+    Arc::new(Updatable { store, seen: Mutex::new(Seen::Nothing) })
 }
 
 fn is_mutable(key: &Key) -> bool {
@@ -66,16 +73,50 @@ impl Update {
 }
 
 #[derive(Debug)]
-struct Updatable(Arc<dyn Store>);
+struct Updatable {
+    store: Arc<dyn Store>,
+    seen: Mutex<Seen>,
+}
+
+#[derive(Clone, Copy, Debug)]
+enum Seen {
+    Nothing,
+    NoUpdates(Instant),
+    Updates,
+}
 
 impl Updatable {
-    async fn read(&self, key: &Key, limit_bytes: usize) -> Result<Option<Object>, StoreError> {
-        let Some(base) = self.0.get(key, limit_bytes).await? else { return Ok(None) };
+    fn seen(&self) -> MutexGuard<'_, Seen> {
+        self.seen.lock().unwrap_or_else(PoisonError::into_inner)
+    }
 
-        let updates = self.0.list(&Prefix::trusted(Update::first(key, &base).directory), None, 1).await?;
+    async fn has_updates(&self) -> Result<bool, StoreError> {
+        let seen = *self.seen();
+        match seen {
+            Seen::Updates => return Ok(true),
+            Seen::NoUpdates(at) if at.elapsed() < RECHECK_INTERVAL => return Ok(false),
+            Seen::NoUpdates(_) | Seen::Nothing => {}
+        }
+
+        let is_found = any_update_in(&*self.store).await?;
+        let mut seen = self.seen();
+        // Another task may have created the first update meanwhile.
+        if !matches!(*seen, Seen::Updates) {
+            *seen = if is_found { Seen::Updates } else { Seen::NoUpdates(Instant::now()) };
+        }
+        Ok(matches!(*seen, Seen::Updates))
+    }
+
+    async fn read(&self, key: &Key, limit_bytes: usize) -> Result<Option<Object>, StoreError> {
+        let Some(base) = self.store.get(key, limit_bytes).await? else { return Ok(None) };
+        if !self.has_updates().await? {
+            return Ok(Some(base));
+        }
+
+        let updates = self.store.list(&Prefix::trusted(Update::first(key, &base).directory), None, 1).await?;
         let Some(latest) = updates.entries.first() else { return Ok(Some(base)) };
 
-        let update = self.0.get(&latest.key, limit_bytes).await?;
+        let update = self.store.get(&latest.key, limit_bytes).await?;
         Ok(Some(update.map_or(base, |update| Object { version: Version(latest.key.to_string()), ..update })))
     }
 
@@ -84,26 +125,27 @@ impl Updatable {
             return self.create(&latest.next(), bytes).await;
         }
 
-        match self.0.put(key, bytes, Condition::Matches(version.clone())).await {
+        match self.store.put(key, bytes, Condition::Matches(version.clone())).await {
             Err(StoreError::Denied { .. }) => {}
             replaced => return replaced,
         }
 
-        match self.0.get(key, MAX_BYTES).await?.filter(|base| base.version == version) {
+        match self.store.get(key, MAX_BYTES).await?.filter(|base| base.version == version) {
             Some(base) => self.create(&Update::first(key, &base), bytes).await,
             None => Err(StoreError::Conflict { object: self.describe() + key.as_str() }),
         }
     }
 
     async fn create(&self, update: &Update, bytes: &[u8]) -> Result<Version, StoreError> {
-        self.0.put(&update.key(), bytes, Condition::Absent).await?;
+        *self.seen() = Seen::Updates;
+        self.store.put(&update.key(), bytes, Condition::Absent).await?;
         Ok(Version(update.key().to_string()))
     }
 }
 
 impl Store for Updatable {
     fn get<'a>(&'a self, key: &'a Key, limit_bytes: usize) -> BoxFuture<'a, Result<Option<Object>, StoreError>> {
-        if is_mutable(key) { Box::pin(self.read(key, limit_bytes)) } else { self.0.get(key, limit_bytes) }
+        if is_mutable(key) { Box::pin(self.read(key, limit_bytes)) } else { self.store.get(key, limit_bytes) }
     }
 
     fn put<'a>(
@@ -114,16 +156,16 @@ impl Store for Updatable {
     ) -> BoxFuture<'a, Result<Version, StoreError>> {
         match condition {
             Condition::Matches(version) if is_mutable(key) => Box::pin(self.replace(key, bytes, version)),
-            condition => self.0.put(key, bytes, condition),
+            condition => self.store.put(key, bytes, condition),
         }
     }
 
     fn describe(&self) -> String {
-        self.0.describe()
+        self.store.describe()
     }
 
     fn selected_branch(&self) -> Option<BranchId> {
-        self.0.selected_branch()
+        self.store.selected_branch()
     }
 
     fn list<'a>(
@@ -132,11 +174,11 @@ impl Store for Updatable {
         after: Option<&'a Key>,
         limit: usize,
     ) -> BoxFuture<'a, Result<Page, StoreError>> {
-        self.0.list(prefix, after, limit)
+        self.store.list(prefix, after, limit)
     }
 
     fn to_the_last_byte(&self) -> Option<Arc<dyn Store>> {
-        self.0.to_the_last_byte().map(with_updates)
+        self.store.to_the_last_byte().map(with_updates)
     }
 
     fn put_stream<'a>(
@@ -144,7 +186,7 @@ impl Store for Updatable {
         key: &'a Key,
         source: &'a mut (dyn AsyncRead + Send + Unpin),
     ) -> BoxFuture<'a, Result<u64, StoreError>> {
-        self.0.put_stream(key, source)
+        self.store.put_stream(key, source)
     }
 
     fn put_sized_stream<'a>(
@@ -153,26 +195,26 @@ impl Store for Updatable {
         source: &'a mut (dyn AsyncRead + Send + Unpin),
         expected_bytes: u64,
     ) -> BoxFuture<'a, Result<u64, StoreError>> {
-        self.0.put_sized_stream(key, source, expected_bytes)
+        self.store.put_sized_stream(key, source, expected_bytes)
     }
 
     fn patience(&self, bytes: u64) -> Duration {
-        self.0.patience(bytes)
+        self.store.patience(bytes)
     }
 
     fn get_stream<'a>(&'a self, key: &'a Key, span: Span) -> BoxFuture<'a, Result<Option<Download>, StoreError>> {
-        self.0.get_stream(key, span)
+        self.store.get_stream(key, span)
     }
 
     fn delete<'a>(&'a self, key: &'a Key) -> BoxFuture<'a, Result<(), StoreError>> {
-        self.0.delete(key)
+        self.store.delete(key)
     }
 
     fn delete_batch<'a>(&'a self, keys: &'a [Key]) -> BoxFuture<'a, Result<bool, StoreError>> {
-        self.0.delete_batch(keys)
+        self.store.delete_batch(keys)
     }
 
     fn lifecycle_rules(&self, mode: RuleMode) -> BoxFuture<'_, RuleReport> {
-        self.0.lifecycle_rules(mode)
+        self.store.lifecycle_rules(mode)
     }
 }

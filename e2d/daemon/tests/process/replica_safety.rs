@@ -89,6 +89,24 @@ fn a_replica_that_loses_its_last_delta_after_a_shutdown_shows_the_gap() -> Resul
     cluster.finish(&allowing(&[]))
 }
 
+/// An older release leaves such a replica in an immutable bucket.
+#[test]
+fn a_replica_whose_marker_is_stuck_in_an_earlier_epoch_restores_the_later_one() -> Result<()> {
+    let mut cluster = replicated("replica-stuck")?;
+    cluster.sh(0, "cp replica/replica first-epoch")?;
+    cluster.destroy(0)?;
+    cluster.serve_with(&FAST)?;
+    wait_replicated(&cluster, put(&cluster, "k", "second")?)?;
+    cluster.stop(0)?;
+    cluster.destroy(0)?;
+    cluster.sh(0, "cp first-epoch replica/replica && rm -r store && mkdir store")?;
+
+    assert_eq!(in_replica(&cluster, "")?, "second");
+    cluster.serve_with(&["--restore-from", &url(&cluster, "replica"), "--snapshot-replica-url=none"])?;
+    assert_eq!(cluster.value(0, "k")?, "second");
+    cluster.finish(&allowing(&[]))
+}
+
 #[test]
 fn nodes_with_other_backup_settings_are_reported() -> Result<()> {
     let mut cluster = Cluster::new("settings-differ", EtcdVersion::V3_6, 3)?;
