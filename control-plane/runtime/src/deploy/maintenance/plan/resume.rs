@@ -78,7 +78,8 @@ fn preconditions(world: &World, pause: &Pause) -> Result<(), Problem> {
                 "etcd serves lineage {}, but the pause saved snapshot {} of lineage {}; the agents were not started",
                 etcd.lineage, snapshot.id, snapshot.lineage
             ),
-            "recover the backups from the bucket's object versions, or accept the current data with --force",
+            "a cluster that `restore-as-of` has recovered has a new lineage, so check its data and repeat with --force; \
+             otherwise `e2d snapshot versions` finds the paused data in the bucket's old versions",
         )),
         _ => Ok(()),
     }

@@ -41,10 +41,13 @@ fn a_paused_cluster_is_recovered_from_the_old_versions() -> Result<()> {
     let time = serde_json::from_str::<Value>(&report)?["recovery"]["time"].take();
     account.edit_file(|file| file["clusters"][0]["components"]["e2d"] = json!({"restore-as-of": time}))?;
     account.succeed(UP)?;
-    account.succeed(RESUME)?;
+    let pause = account.fail(RESUME)?;
+    ensure!(pause.stderr.contains("check its data and repeat with --force"), "{pause}");
 
     let template = "go-template={{.data.password | base64decode}}";
     assert_eq!(account.kubectl(&["get", "secret", "database", "-o", template])?.trim(), "made-up");
+    account.succeed(&[RESUME, &["--force"]].concat())?;
+
     let denied = iam::denied_calls(&account.cloud.resources(), &account.cloud.calls())?;
     ensure!(denied.is_empty(), "the controller role does not allow {denied:#?}");
     account.finish()
