@@ -50,6 +50,8 @@ struct Row {
 struct State {
     time: Timestamp,
     revision: Option<Revision>,
+    /// The highest revision that is known to have been backed up by then.
+    written: Revision,
     problem: Option<String>,
 }
 
@@ -73,8 +75,8 @@ enum Condition {
 struct NeverWholeError(String);
 
 impl From<Verdict> for State {
-    fn from(Verdict { time, revision, problem, .. }: Verdict) -> Self {
-        Self { time, revision, problem }
+    fn from(Verdict { time, revision, written, problem, .. }: Verdict) -> Self {
+        Self { time, revision, written, problem }
     }
 }
 
@@ -87,7 +89,7 @@ impl Row {
     fn cells(&self) -> [String; 5] {
         let time = |time: Option<Timestamp>| time.map_or("not recorded".to_owned(), |time| format!("{time:.0}"));
         let before = match &self.before {
-            State { time, revision: Some(revision), problem: None } => format!("{time}, with revision {revision}"),
+            State { time, revision: Some(revision), problem: None, .. } => format!("{time}, with revision {revision}"),
             State { problem, .. } => format!("no: {}", problem.as_deref().unwrap_or_default()),
         };
         [time(self.began_at), time(self.ended_at), self.deleted.to_string(), self.overwritten.to_string(), before]
@@ -211,13 +213,21 @@ impl Report {
                 writeln!(text, "\n{} is whole now, with revision {}.", self.store, revision.unwrap_or_default())
             }
         };
-        if let Some(State { time, revision: Some(revision), problem }) = &self.recovery {
+        if let Some(State { time, revision: Some(revision), problem, .. }) = &self.recovery {
             let _ = match problem {
                 None => writeln!(text, "Before the damage, it was last whole as of {time}, with revision {revision}."),
                 Some(problem) => {
                     writeln!(text, "Its old versions restore the most as of {time}, but with a loss: {problem}.")
                 }
             };
+
+            let later = self.now.written;
+            if self.now.problem.is_some() && later > *revision {
+                let _ = writeln!(
+                    text,
+                    "That time lacks the writes up to revision {later}, which were backed up after the damage."
+                );
+            }
         }
 
         for Step { purpose, text: step } in &self.steps {

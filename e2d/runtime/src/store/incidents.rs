@@ -19,6 +19,8 @@ pub struct Verdict {
     pub time: Timestamp,
     /// `None` if nothing can be restored.
     pub revision: Option<Revision>,
+    /// The highest revision that is known to have been backed up by then.
+    pub written: Revision,
     /// What the restore lacks. `None` if the store is whole.
     pub problem: Option<String>,
     /// Whether these are the backups of `e2d agent`.
@@ -126,7 +128,7 @@ impl Past {
                 Some(format!("revision {written} was backed up, but only revision {restorable} can be restored"))
             }
         };
-        Ok(Verdict { time, revision, problem, is_agent, is_replica })
+        Ok(Verdict { time, revision, written, problem, is_agent, is_replica })
     }
 }
 
@@ -154,7 +156,14 @@ mod tests {
     fn verdict(&(revision, is_whole): &(i64, bool)) -> Verdict {
         let problem = (!is_whole).then(|| "a backup is missing".to_owned());
         let revision = Some(Revision(revision));
-        Verdict { time: Timestamp::UNIX_EPOCH, revision, problem, is_agent: false, is_replica: false }
+        Verdict {
+            time: Timestamp::UNIX_EPOCH,
+            revision,
+            written: Revision(0),
+            problem,
+            is_agent: false,
+            is_replica: false,
+        }
     }
 
     #[test]

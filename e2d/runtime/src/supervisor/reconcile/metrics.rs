@@ -209,7 +209,10 @@ impl Reconciler {
             )
         });
         if lacks_backups && context.config.site.store.is_remote() {
-            advice.push("if backups were deleted from a versioned bucket, `e2d snapshot versions` shows how to recover them without a loss".into());
+            advice.push(
+                "if backups were deleted from a versioned bucket, `e2d snapshot versions` shows how to recover them"
+                    .into(),
+            );
         }
 
         let daemon = live::Daemon {
