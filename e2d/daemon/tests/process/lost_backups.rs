@@ -34,6 +34,22 @@ pub(crate) fn allowing(codes: &[&'static str]) -> LogGate {
 }
 
 #[test]
+fn an_import_that_a_cluster_with_data_passes_over_is_kept_and_reported() -> Result<()> {
+    let mut cluster = Cluster::bootstrap("unused-import", EtcdVersion::V3_6, 1)?;
+    cluster.sh(0, "e2d snapshot save old.db")?;
+    cluster.stop(0)?;
+    cluster.sh(0, "rm -r store && mkdir store && e2d snapshot import old.db")?;
+    cluster.start_all()?;
+
+    let advice = |status: &serde_json::Value| status["advice"].to_string();
+    let status = cluster.wait_status(0, "the advice", |status| advice(status).contains("imported snapshot"))?;
+    cluster.sh(0, advice(&status).split('`').nth(1).unwrap_or("false"))?;
+
+    ensure!(cluster.path("import.db").exists(), "the advice exported nothing");
+    cluster.finish(&allowing(&["ImportUnused", "LineageMissing"]))
+}
+
+#[test]
 fn a_lost_delta_is_reported_until_a_snapshot_repairs_it() -> Result<()> {
     let mut cluster = Cluster::new("lost-delta", EtcdVersion::V3_6, 1)?;
     cluster.serve_with(&["--delta-interval=100ms"])?;

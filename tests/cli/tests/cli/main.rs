@@ -59,6 +59,7 @@ fn commands(dir: &Path) -> Vec<Vec<String>> {
                 .strip_suffix(".1")?
                 .replace("step-down", "step_down")
                 .replace("take-over", "take_over")
+                .replace("start-afresh", "start_afresh")
                 .replace("kube-secrets", "kube_secrets")
                 .replace("iam-policy", "iam_policy"),
         )

@@ -68,6 +68,7 @@ const WRONG: &[(&str, &[&str])] = &[
     ("snapshot-replica-interval", &["30", "999ms", "366d"]),
     ("restore-from", &["s3://Bucket/prefix/", "/backups", "ftp://x/"]),
     ("restore-from-kms-key", &["1234abcd", "arn:aws:s3:::bucket"]),
+    ("restore-as-of", &["yesterday", "10m ago", "2026-11-22"]),
     ("restore-at", &["yesterday", "10m ago", "2026-11-22"]),
     ("restore-revision", &["0", "-1", "latest"]),
     ("restore-allow-auth-rollback", &["yes", "2"]),
