@@ -63,7 +63,11 @@ impl From<HistoryError> for Failure {
 
         let hint = match &error {
             HistoryError::NoSnapshot { cause: Some(_), .. } => KEY_HINT.into(),
-            HistoryError::NoSnapshot { .. } => "check `e2d status` and `e2d snapshot list`".into(),
+            HistoryError::NoSnapshot { .. } => {
+                "check `e2d status` and `e2d snapshot list`; if the backups were deleted \
+                from a versioned bucket, run `e2d snapshot versions`"
+                    .into()
+            }
             HistoryError::NotCovered { nearest, .. } => {
                 let points =
                     nearest.iter().map(|Point { revision, time }| format!("`--revision {revision}` ({time:.0})"));

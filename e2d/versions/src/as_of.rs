@@ -130,8 +130,8 @@ impl AsOf {
         if always_exists && history.orphaned_deletion.is_some_and(|deleted_at| deleted_at >= time) {
             self.expired_warning.call_once(|| {
                 (self.warn)(&format!(
-                    "some backups that were deleted after {time} are gone for good, because their versions have expired \
-                     or were deleted too; the first is {store}{key}"
+                    "some backups that were deleted after {time} are permanently lost, because their versions have \
+                     expired or were deleted too; the first is {store}{key}"
                 ));
             });
         }

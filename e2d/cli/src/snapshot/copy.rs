@@ -135,7 +135,7 @@ fn failed(error: ReplicaError) -> Failure {
     if error.is_refusal() {
         let hint = match error {
             ReplicaError::OtherSource { .. } => {
-                "nothing was copied; add --move-primary only if the cluster has moved to this backup store for good"
+                "nothing was copied; add --move-primary only if the cluster has permanently moved to this backup store"
             }
             ReplicaError::Unreadable { .. } => {
                 "nothing was copied; pass the master keys of both stores, or if one is lost, run `e2d snapshot save` first"

@@ -63,11 +63,34 @@ struct Step {
 }
 
 /// What the store holds now.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Debug)]
 enum Condition {
     Whole,
     Damaged,
     Emptied,
+}
+
+/// How to get back the state of an earlier time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Remedy {
+    Export,
+    /// The store has healed, so going back discards writes.
+    RollBack,
+    FromReplica,
+    InPlace,
+    IntoNewStore,
+}
+
+impl Remedy {
+    fn choose(recovery: &Verdict, condition: Condition) -> Self {
+        match condition {
+            _ if recovery.is_agent => Self::Export,
+            Condition::Whole => Self::RollBack,
+            _ if recovery.is_replica => Self::FromReplica,
+            Condition::Emptied => Self::InPlace,
+            Condition::Damaged => Self::IntoNewStore,
+        }
+    }
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -152,20 +175,20 @@ fn steps(args: &StoreArgs, site: &SiteConfig, recovery: &Verdict, condition: Con
     let new_url = format!("{}restored-{}/", site.store, time.strftime("%Y%m%d-%H%M%S"));
     let into_new_store = format!("--snapshot-url {} {from_store}", shlex::try_quote(&new_url).unwrap_or_default());
 
-    let (purpose, text) = match condition {
-        _ if recovery.is_agent => {
+    let (purpose, text) = match Remedy::choose(recovery, condition) {
+        Remedy::Export => {
             ("To get a snapshot of that time for `etcdutl`", command("export --with-deltas --to restored.db"))
         }
-        Condition::Whole => (
+        Remedy::RollBack => (
             "The store needs no recovery. Only to go back to that time and DISCARD every write since, start empty nodes \
              with an empty --snapshot-url and",
             from_store,
         ),
-        _ if recovery.is_replica => {
+        Remedy::FromReplica => {
             ("If the primary store is lost too, start empty nodes with an empty --snapshot-url and", from_store)
         }
-        Condition::Emptied => (RESTART, format!("--restore-as-of {time}")),
-        Condition::Damaged => (RESTART, into_new_store),
+        Remedy::InPlace => (RESTART, format!("--restore-as-of {time}")),
+        Remedy::IntoNewStore => (RESTART, into_new_store),
     };
     vec![list, Step { purpose, text }]
 }
@@ -234,5 +257,36 @@ impl Report {
             let _ = writeln!(text, "\n{purpose}:\n  {step}");
         }
         text
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_primary_store_that_is_not_whole_is_recovered_by_its_nodes() {
+        let primary = Verdict {
+            time: Timestamp::UNIX_EPOCH,
+            revision: Some(Revision(7)),
+            written: Revision(7),
+            problem: None,
+            is_agent: false,
+            is_replica: false,
+        };
+        let replica = Verdict { is_replica: true, ..primary.clone() };
+        let agent = Verdict { is_agent: true, ..primary.clone() };
+
+        for (recovery, condition, expected) in [
+            (&primary, Condition::Emptied, Remedy::InPlace),
+            (&primary, Condition::Damaged, Remedy::IntoNewStore),
+            (&primary, Condition::Whole, Remedy::RollBack),
+            (&replica, Condition::Emptied, Remedy::FromReplica),
+            (&replica, Condition::Damaged, Remedy::FromReplica),
+            (&replica, Condition::Whole, Remedy::RollBack),
+            (&agent, Condition::Emptied, Remedy::Export),
+        ] {
+            assert_eq!(Remedy::choose(recovery, condition), expected, "{condition:?}, {recovery:?}");
+        }
     }
 }

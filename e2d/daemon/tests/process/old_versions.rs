@@ -6,7 +6,7 @@ use crate::replicas::{put, set_key};
 use anyhow::{Context as _, Result, ensure};
 use e2d_aws::{AwsOptions, Bucket, S3Store};
 use e2d_backup::store::{Condition, LIST_LIMIT, Prefix, Store as _};
-use e2d_testkit::{EtcdVersion, LogGate, Proxy, ProxyAction, S3Server, Scratch, ServerKind, StoreServer};
+use e2d_testkit::{EtcdVersion, LogGate, Proxy, ProxyAction, S3Server, Scratch, ServerKind, StoreServer, wait_for};
 use serde_json::Value;
 use std::any::Any;
 use std::collections::BTreeMap;
@@ -176,6 +176,40 @@ mod moto {
         site.cluster.serve_with(&flags.split(' ').collect::<Vec<_>>())?;
         assert_eq!(site.count("order/")?, 1);
         site.finish(&["SnapshotDamaged"])
+    }
+
+    #[test]
+    fn a_running_node_reports_its_emptied_bucket_and_nothing_advises_a_rollback_once_it_has_healed() -> Result<()> {
+        let mut site = Site::on_moto("refilled")?;
+        site.cluster.serve_with(&["--delta-interval=100ms"])?;
+        site.cluster.wait_first_snapshot(0)?;
+
+        site.suffer(Accident::Deletion)?;
+        wait_for(Duration::from_mins(1), "the warning", || -> Result<()> {
+            ensure!(site.cluster.log(0)?.contains("the lineage object was deleted"));
+            Ok(())
+        })?;
+        site.cluster.wait_backed_up(0, put(&site.cluster, "order/1", "paid")?)?;
+        site.cluster.stop(0)?;
+
+        let report = site.cluster.sh(0, "e2d snapshot versions")?;
+        ensure!(report.contains("The store needs no recovery"), "{report}");
+        site.finish(&["LineageMissing"])
+    }
+
+    #[test]
+    fn an_emptied_bucket_names_the_command_and_the_key_that_recover_it() -> Result<()> {
+        let mut site = Site::on_moto("emptied-hints")?;
+        site.write_and_stop(&[], "order")?;
+        site.suffer(Accident::Deletion)?;
+        ensure!(site.cluster.sh(0, "! e2d keys list 2>&1")?.contains("e2d snapshot versions"));
+
+        let flags = site.printed_step()?;
+        set_key(&mut site.cluster, "E2D_SNAPSHOT_KEY_FILE", "other")?;
+        site.cluster.start_with(0, &flags.split(' ').collect::<Vec<_>>())?;
+
+        site.cluster.wait_status(0, "the key's flag", |status| status.to_string().contains("--snapshot-key-file"))?;
+        site.finish(&["ImportFailed"])
     }
 
     #[test]

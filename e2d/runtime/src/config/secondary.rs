@@ -40,6 +40,13 @@ pub(crate) struct RestoreFrom {
     pub(crate) allows_auth_rollback: bool,
 }
 
+impl RestoreFrom {
+    /// Returns whether the source is the past of the node's own backup store, whose keys then open it.
+    pub(crate) fn is_own_store(&self, site: &super::SiteConfig) -> bool {
+        self.access.url == site.store && self.access.profile.is_none()
+    }
+}
+
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum RestorePoint {
     Latest,

@@ -8,9 +8,9 @@ use e2d_backup::delta::{self, DeltaName, Stream};
 use e2d_backup::keys::Keys;
 use e2d_backup::store::{Disposition, Key, Prefix, Store, StoreError};
 use e2d_core::base::id::Revision;
-use e2d_core::state::branches::Branches;
+use e2d_core::state::branches::{self, Branches};
 use e2d_support::error::chain;
-use e2d_versions::{Emptied, End, Scan, Survey, Versions};
+use e2d_versions::{Emptied, End, History, Scan, Survey, Versions};
 use std::sync::Arc;
 use tokio::sync::watch;
 use tokio_util::task::AbortOnDropHandle;
@@ -105,14 +105,17 @@ impl EmptiedCheck {
         let live = record.history(stream.epoch, stream.cluster, None);
         let mut last = None;
         while !scan.has_ended() {
-            let mut deleted = scan.next_page().await.ok()?;
-            deleted.retain(|history| history.versions.last().is_none_or(|version| version.end != End::Current));
-
-            let names = deleted.iter().filter_map(|history| DeltaName::parse(&history.key));
-            last = last.max(names.filter(|name| live.contains(name.writer, name.last)).map(|name| name.last).max());
+            last = last.max(last_deleted_revision(&scan.next_page().await.ok()?, &live));
         }
         last
     }
+}
+
+fn last_deleted_revision(objects: &[History], live: &branches::History) -> Option<Revision> {
+    let is_deleted = |object: &&History| object.versions.last().is_none_or(|version| version.end != End::Current);
+
+    let deltas = objects.iter().filter(is_deleted).filter_map(|object| DeltaName::parse(&object.key));
+    deltas.filter(|name| live.contains(name.writer, name.last)).map(|name| name.last).max()
 }
 
 /// Returns `None` after any failure, which `e2d snapshot versions` then explains.

@@ -199,9 +199,23 @@ struct Listing {
 struct Warnings {
     unreadable: usize,
     has_too_many: bool,
+    had_lineage: bool,
 }
 
 impl Warnings {
+    /// Warns once if the lineage object has disappeared. A cluster with quorum refills an emptied store within seconds,
+    /// and nothing else then shows that the older backups are gone.
+    fn log_lost_lineage(&mut self, store: &str, has_lineage: bool) {
+        if std::mem::replace(&mut self.had_lineage, has_lineage) && !has_lineage {
+            tracing::warn!(
+                store,
+                reason = %CoreCode::LineageMissing,
+                "the lineage object was deleted; `e2d snapshot list` shows the backups that remain, and in a versioned \
+                 bucket, `e2d snapshot versions` shows those that were deleted"
+            );
+        }
+    }
+
     /// Warns if more snapshots are unreadable than at the last poll, or if the store has newly exceeded the listing
     /// limit. Remembers both, so that an unchanged problem is logged only once.
     fn log(&mut self, store: &str, contents: &Contents) {
@@ -245,6 +259,8 @@ async fn poll_once(poller: &mut Poller, ttl: Duration) -> Result<StorePoll, Stor
     let cached = poller.listing.take();
 
     let object = lineage::read(&**poller.reader.store()).await.map_err(|error| classify_error(&error))?;
+    poller.warnings.log_lost_lineage(&poller.reader.store().describe(), object.is_some());
+
     let version = object.as_ref().map(|object| object.version.clone());
     let mut owner = String::new();
     let mut truncated_lineage = None;

@@ -32,6 +32,7 @@ use std::io::{self, Seek as _};
 use std::sync::atomic::AtomicU64;
 
 const KEY_FLAGS: &str = "--restore-from-kms-key, --restore-from-key-file or --restore-from-passphrase-file";
+const OWN_KEY_FLAGS: &str = "--snapshot-kms-key, --snapshot-key-file or --snapshot-passphrase-file";
 
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum RestoreFromError {
@@ -41,6 +42,8 @@ pub(crate) enum RestoreFromError {
     NoSnapshot(String),
     #[error("cannot read the latest snapshot in {0}: {1}; set that store's key with {KEY_FLAGS}")]
     Unreadable(String, String),
+    #[error("cannot read the latest snapshot in {0}: {1}; set its key with {OWN_KEY_FLAGS}")]
+    OwnStoreUnreadable(String, String),
     #[error(
         "the backups reach only revision {reaches}, not {wanted}; to accept that, set --restore-revision {reaches}"
     )]
@@ -125,7 +128,20 @@ pub(crate) async fn select(
     site: &SiteConfig,
     scratch: &Utf8Path,
 ) -> Result<Selected, RestoreFromError> {
-    let source = open_source(settings, site).await?;
+    select_in(open_source(settings, site).await?, settings, site, scratch).await.map_err(|error| match error {
+        RestoreFromError::Unreadable(url, reason) if settings.is_own_store(site) => {
+            RestoreFromError::OwnStoreUnreadable(url, reason)
+        }
+        error => error,
+    })
+}
+
+async fn select_in(
+    source: KeyedStore,
+    settings: &RestoreFrom,
+    site: &SiteConfig,
+    scratch: &Utf8Path,
+) -> Result<Selected, RestoreFromError> {
     let KeyedStore { store, keys } = &source;
     let url = store.describe();
 
@@ -209,8 +225,7 @@ async fn open_source(settings: &RestoreFrom, site: &SiteConfig) -> Result<KeyedS
         let old_versions = versions::open(&settings.access)?;
 
         // The setting may be left over from the last accident, and would then discard all writes since.
-        let is_own_store = settings.access.url == site.store && settings.access.profile.is_none();
-        if is_own_store && Emptied::was_used_again(&*old_versions, time).await? {
+        if settings.is_own_store(site) && Emptied::was_used_again(&*old_versions, time).await? {
             return Err(RestoreFromError::UsedAgain { url: store.describe(), time });
         }
 

@@ -110,7 +110,9 @@ fn deleted_store_is_repopulated() -> Result<()> {
     cluster.ensure_off(1)?;
     wipe_and_restore(&mut cluster, "after a restore from the new store")?;
     cluster.assert_no_loss("although they were backed up to the new store")?;
-    cluster.finish(&log_gate().allow("BackupsIncomplete", "an audit can find the new store still empty"))
+
+    let gate = log_gate().allow("BackupsIncomplete", "an audit can find the new store still empty");
+    cluster.finish(&gate.allow("LineageMissing", "the node reports that its store was deleted"))
 }
 
 /// Wipes every disk, starts the empty machines, and waits for the restore.

@@ -15,7 +15,7 @@ use e2d_support::error::chain;
 use jiff::Timestamp;
 
 const REPLICA_FIX: &str = "check --snapshot-replica-url, and the replica's master key and credentials";
-const OTHER_SOURCE_FIX: &str = "on a copy of the store, set --snapshot-replica-url none; if the store has moved for good, run `e2d snapshot copy --move-primary`";
+const OTHER_SOURCE_FIX: &str = "on a copy of the store, set --snapshot-replica-url none; if the store has permanently moved, run `e2d snapshot copy --move-primary`";
 
 pub(super) async fn run(checks: &mut Checks, config: &RunConfig) {
     let site = &config.site;
