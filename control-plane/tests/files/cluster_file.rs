@@ -39,6 +39,18 @@ fn a_legacy_service_account_issuer_is_accepted() {
 }
 
 #[test]
+fn a_backup_lock_is_limited_and_equal_for_all_clusters() {
+    let locked = |days: u32| format!("{MINIMAL}  backup_lock: {{days: {days}}}\n");
+    read(&locked(3650)).unwrap();
+
+    let too_long = read(&locked(3651)).unwrap_err();
+    assert!(too_long.contains("`backup_lock.days` must be at most 3650"), "{too_long}");
+
+    let unequal = read(&format!("{}- name: tools\n  service_cidr: 10.97.0.0/16\n", locked(7))).unwrap_err();
+    assert!(unequal.contains("must have the same `backup_lock`"), "{unequal}");
+}
+
+#[test]
 fn the_documented_example_is_valid() {
     let file = read(include_str!("../../../docs/reference/clusters.yaml")).unwrap();
     assert_eq!(file.endpoint(&file.clusters[1]).unwrap(), "controller.tools.acme-aws-us-east-1-shop-prod.example.com");

@@ -14,7 +14,7 @@ pub struct BackupLock {
     /// Who can delete a locked version.
     #[serde(default)]
     pub mode: LockMode,
-    /// For how many days after it is written an object cannot be deleted for good. With 0, new objects are not locked.
+    /// For how many days after it is written an object cannot be permanently deleted. With 0, new objects are not locked.
     pub days: u32,
 }
 

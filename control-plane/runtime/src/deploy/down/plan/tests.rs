@@ -195,6 +195,16 @@ fn termination_protection_is_checked_before_anything_stops() {
 }
 
 #[test]
+fn locked_backups_are_refused_before_anything_stops() {
+    for (days, expected) in [("7", Some(Code::BackupsLocked)), ("0", None)] {
+        let mut observed = running();
+        observed.stacks[Layer::Backups as usize].as_mut().unwrap().outputs.insert("LockDays".into(), days.into());
+
+        assert_eq!(MODES.map(|mode| error_code(&observed, mode)), [None, None, expected], "{days} days");
+    }
+}
+
+#[test]
 fn other_users_of_the_security_groups_block_the_deletion() {
     for (description, instance, expected) in [
         ("aws-K8S-i-controller", Some("i-controller"), None),
