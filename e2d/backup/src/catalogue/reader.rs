@@ -113,8 +113,19 @@ impl Reader {
 
     /// Reads the current catalogue. Objects read before an error stay cached for the next call.
     pub async fn read(&mut self) -> Result<Contents, StoreError> {
-        let mut contents = self.snapshots().await?;
-        contents.old = self.legacy_backups(&contents).await?;
+        let mut contents = if self.cache.is_empty() {
+            // No earlier listing of Go e2d's backups can be reused, so this one need not wait for the snapshots.
+            let store = self.store.clone();
+            let (contents, old) = tokio::join!(self.snapshots(), list::legacy_backups(&*store));
+
+            let (contents, old) = (contents?, old?);
+            self.legacy = Some((old.clone(), Instant::now()));
+            Contents { old, ..contents }
+        } else {
+            let contents = self.snapshots().await?;
+            Contents { old: self.legacy_backups(&contents).await?, ..contents }
+        };
+
         contents.ways = self.deltas.follow(&*self.store, &self.keys, &contents, &self.record.branches).await?;
         Ok(contents)
     }
@@ -122,13 +133,21 @@ impl Reader {
     /// Returns the highest revision that a stream is known to have backed up, whether or not it can be restored.
     /// `contents` is the result of the last [`Self::read`].
     pub async fn last_written(&self, contents: &Contents, stream: Stream) -> Result<Revision, StoreError> {
-        match self.deltas.last(stream) {
-            Some(last_delta) => {
-                let recorded = restorable::last_recorded(&*self.store, contents, &self.record.branches, stream).await?;
-                Ok(last_delta.max(recorded))
-            }
-            None => restorable::last_written(&*self.store, &self.keys, contents, stream, Revision(0)).await,
-        }
+        let (store, record) = (&*self.store, &self.record.branches);
+        let last_delta = match self.deltas.last(stream) {
+            Some(last_delta) => last_delta,
+            None => self.list_last_delta(stream).await?.unwrap_or_default(),
+        };
+
+        Ok(last_delta.max(restorable::last_recorded(store, contents, record, stream).await?))
+    }
+
+    async fn list_last_delta(&self, stream: Stream) -> Result<Option<Revision>, StoreError> {
+        let history = branches::history_in(&*self.store, &self.record.branches, stream);
+        let listing =
+            delta::list_versions(&*self.store, &self.keys, stream, &history, Revision(0), Revision(i64::MAX)).await?;
+
+        Ok(listing.deltas.last_key_value().map(|(name, _)| name.last))
     }
 
     /// Reads everything except Go e2d's backups and the reach of the deltas.
