@@ -25,7 +25,7 @@ pub(crate) struct Options {
     /// Repetitions, for benchmarks that repeat [default: depends on the benchmark].
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..))]
     runs: Option<u16>,
-    /// The e2d binary of the previous release, which T13 and T21 compare this build with.
+    /// The e2d binary of the previous release, which T13, T21 and T22 compare this build with.
     #[arg(long, value_name = "PATH")]
     previous: Option<Utf8PathBuf>,
     /// Writes the results of the performance goals to docs/reference/benchmarks.md, and the raw samples beside it.
@@ -44,7 +44,7 @@ fn names() -> PossibleValuesParser {
         _ => PossibleValue::new(benchmark.name).help(benchmark.about),
     });
     PossibleValuesParser::new(
-        names.chain([PossibleValue::new(ALL).help("all of these; T13 and T21 only with --previous")]),
+        names.chain([PossibleValue::new(ALL).help("all of these; T13, T21 and T22 only with --previous")]),
     )
 }
 

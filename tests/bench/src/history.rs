@@ -1,19 +1,21 @@
 //! T14: reading past keys from a backup store with S3's latency.
 
-mod deltas;
-
 use crate::data::{self, Data};
+use crate::deltas::Generator;
+use crate::listings;
 use crate::member;
 use crate::record::{Record, Series, Verdict};
 use crate::run::{Run, seconds_between};
 use crate::supervised::{Store, Supervised};
 use crate::wait::{run_command, settle};
 use anyhow::{Result, ensure};
-use deltas::Generator;
+use camino::Utf8Path;
+use e2d_backup::delta;
+use e2d_backup::store::{DirectoryStore, RootPolicy};
 use e2d_testkit::{Proxy, ProxyAction, S3Server};
-use std::collections::HashMap;
+use rustix::fs::{XattrFlags, setxattr};
 use std::ops::Range;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 const RUNS: usize = 3;
@@ -52,8 +54,11 @@ pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
     let proxy = add_latency(&mut source)?;
 
     let none = restores(run, &source, "restore behind no deltas (baseline)", 0).await?;
-    let mut generator = Generator::open(source.store_dir()).await?;
+    let directory = source.store_dir();
+    let store = Arc::new(DirectoryStore::new(&directory, RootPolicy::MustExist));
+    let mut generator = Generator::open(store.clone(), store, source.machines.dir()).await?;
     generator.append(writes(0..HOUR)).await?;
+    add_etags(&directory.join(delta::PREFIX))?;
     let hour = restores(run, &source, "restore behind an hour of deltas", CHANGED_KEYS).await?;
     let extra = hour.median().zip(none.median()).map(|(hour, none)| hour - none);
 
@@ -87,7 +92,8 @@ pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
 
     let since = format!("--revision={}", generator.revision);
     generator.append(writes(HOUR..25 * HOUR)).await?;
-    cache_listings(&proxy);
+    add_etags(&directory.join(delta::PREFIX))?;
+    listings::cache(&proxy, LATENCY);
     for turn in 0..=runs {
         check_count(
             &commands.keys(&["log", KEY, &since], if turn == 0 { &mut uncached } else { &mut log }).await?,
@@ -114,16 +120,12 @@ fn add_latency(cluster: &mut Supervised<'_>) -> Result<Proxy> {
     cluster.proxy_s3().inspect(|proxy| proxy.set_handler(|_| ProxyAction::Delay(LATENCY)))
 }
 
-/// The store must not change afterwards.
-fn cache_listings(proxy: &Proxy) {
-    let listings = Mutex::new(HashMap::new());
-    proxy.set_handler(move |request| match request.uri().query().filter(|query| query.contains("list-type")) {
-        Some(query) => {
-            let mut listings = listings.lock().unwrap_or_else(PoisonError::into_inner);
-            ProxyAction::DelayAndCache(LATENCY, Arc::clone(listings.entry(query.to_owned()).or_default()))
-        }
-        None => ProxyAction::Delay(LATENCY),
-    });
+/// versitygw serves an object's `ETag` from an extended attribute.
+fn add_etags(path: &Utf8Path) -> Result<()> {
+    if path.is_dir() {
+        return path.read_dir_utf8()?.try_for_each(|entry| add_etags(entry?.path()));
+    }
+    Ok(setxattr(path.as_std_path(), "user.etag", b"\"generated\"", XattrFlags::empty())?)
 }
 
 /// Returns the puts of each second.

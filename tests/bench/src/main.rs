@@ -6,15 +6,18 @@
 mod agent;
 mod bootstrap;
 mod data;
+mod deltas;
 mod failure_detection;
 mod history;
 mod host;
 mod idle;
 mod interrupt;
 mod leader_transfer;
+mod listings;
 mod machines;
 mod member;
 mod names;
+mod old_versions;
 mod outages;
 mod packages;
 mod page;
@@ -59,7 +62,7 @@ struct Arguments {
     /// The e2d binary to measure. T17 reads the directory `packages` beside it.
     #[arg(long)]
     e2d: Utf8PathBuf,
-    /// The e2d of the previous release, for T13, T16 and T21.
+    /// The e2d of the previous release, for T13, T16, T21 and T22.
     #[arg(long)]
     previous: Option<Utf8PathBuf>,
     /// The simulator, for the part of T3 that is simulated.
@@ -68,7 +71,7 @@ struct Arguments {
     /// Directory for the results; the page is written beside it.
     #[arg(long)]
     record: Option<Utf8PathBuf>,
-    /// Runs T18 with little data and short windows, to test the benchmark itself.
+    /// Runs T18 or T22 with little data and short windows, to test the benchmark itself.
     #[arg(long, conflicts_with = "record")]
     trial: bool,
 }
@@ -96,6 +99,7 @@ enum Name {
     T19,
     T20,
     T21,
+    T22,
 }
 
 #[expect(clippy::print_stderr, reason = "errors go to stderr")]
@@ -137,6 +141,7 @@ fn run(arguments: Arguments) -> Result<ExitCode> {
             Name::T19 => Box::pin(remote::measure(&run, record)).await,
             Name::T20 => Box::pin(names::measure(&run, record)).await,
             Name::T21 => Box::pin(proofs::measure(&run, record)).await,
+            Name::T22 => Box::pin(old_versions::measure(&run, record, arguments.trial)).await,
         })?;
         print_results(&record);
         all_passed &= record.passed();

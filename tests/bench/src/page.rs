@@ -19,7 +19,7 @@ script with no delay between steps. With fewer than 20 runs, p95 is the worst ru
 ";
 
 /// Each benchmark's goal number, its name in `cargo xtask bench`, and its heading.
-const BENCHMARKS: [(&str, &str, &str); 19] = [
+const BENCHMARKS: [(&str, &str, &str); 20] = [
     ("T1", "bootstrap", "Bootstrap"),
     ("T2", "replace", "Member replacement"),
     ("T3", "failure-detection", "Failure detection"),
@@ -39,6 +39,7 @@ const BENCHMARKS: [(&str, &str, &str); 19] = [
     ("T19", "remote", "Remote store"),
     ("T20", "names", "Members by name"),
     ("T21", "proofs", "Proved backups"),
+    ("T22", "old-versions", "Old versions"),
 ];
 
 /// Suffixes of the series that only the raw samples show. The page gives a restore's time to the first write.

@@ -31,7 +31,7 @@ pub(super) enum Kind {
 }
 
 /// The goals that need `--previous`.
-pub(super) const COMPARISONS: [Kind; 2] = [Kind::Goal("T13"), Kind::Goal("T21")];
+pub(super) const COMPARISONS: [Kind; 3] = [Kind::Goal("T13"), Kind::Goal("T21"), Kind::Goal("T22")];
 /// The goal that also runs the simulator.
 pub(super) const FAILURE_DETECTION: Kind = Kind::Goal("T3");
 /// The goal that measures the output of `cargo xtask package`.
@@ -94,6 +94,10 @@ pub(super) const BENCHMARKS: &[Benchmark] = &[
     Benchmark {
         parts: &[Iproute2, Nftables, Etcd36, Versitygw],
         ..goal("proofs", "T21", "the cost of checksums and branches, and how soon backups resume; needs --previous")
+    },
+    Benchmark {
+        parts: &[Iproute2, Nftables, Etcd36, Part::Minio],
+        ..goal("old-versions", "T22", "a restore as of a time, and a bootstrap in a new bucket; needs --previous")
     },
     example("backup-throughput", "e2d-backup", "throughput", "writing and reading a snapshot, without etcd"),
     example("backup-polling", "e2d-backup", "polling", "polling a backup store, with and without the cache"),

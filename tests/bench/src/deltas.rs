@@ -1,57 +1,72 @@
 //! Extends a stopped cluster's backups with generated deltas, because a real day of writes would take a day.
 
 use anyhow::{Context, Result};
-use camino::{Utf8Path, Utf8PathBuf};
-use e2d_backup::database::{KeyValue, Position, Record};
-use e2d_backup::delta::{self, Delta, RevisionDigest, Writer};
+use camino::Utf8Path;
+use e2d_backup::database::{Database, KeyValue, Position, Record};
+use e2d_backup::delta::{self, CheckedDelta, Delta, Packs, RevisionDigest, Writer};
 use e2d_backup::keys::Keys;
-use e2d_backup::store::{DirectoryStore, RootPolicy};
-use e2d_core::base::id::{Digest, Nonce, Revision};
+use e2d_backup::store::Store;
+use e2d_backup::{catalogue, checksum::KeyIndex, snapshot};
+use e2d_core::base::id::{Digest, Revision};
 use futures_util::future::try_join_all;
 use prost::Message as _;
-use rustix::fs::{XattrFlags, setxattr};
 use std::collections::HashMap;
 use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
 
 const CONCURRENCY: usize = 32;
 
-pub(super) struct Generator {
-    directory: Utf8PathBuf,
+pub(crate) struct Generator {
     writer: Writer,
-    pub(super) revision: Revision,
+    pub(crate) revision: Revision,
     digest: Digest,
+    /// The keys at `revision`, from which each delta's checksums follow.
+    index: KeyIndex,
     /// The creation revision and the version of each generated key.
     versions: HashMap<String, (i64, i64)>,
 }
 
 impl Generator {
-    /// Continues the last delta in the directory of an S3 server's bucket.
-    pub(super) async fn open(directory: Utf8PathBuf) -> Result<Self> {
-        let (store, keys) = (Arc::new(DirectoryStore::new(&directory, RootPolicy::MustExist)), Keys::new(Vec::new()));
+    /// Continues the last delta of an unencrypted store, as the same writer, so that the deltas are on its branch.
+    /// They are written to `target`.
+    pub(crate) async fn open(store: Arc<dyn Store>, target: Arc<dyn Store>, scratch: &Utf8Path) -> Result<Self> {
+        let keys = Keys::new(Vec::new());
         let last = delta::all_deltas(&*store).await?.pop().context("the store has no delta")?;
         let end = delta::find_chain_end(&*store, &keys, last.stream, last.last).await?;
-        let (writer, digest) =
-            (Writer::new(store, &keys, last.stream, Nonce(1)).await?, end.joint.context("no digest")?);
-        Ok(Self { directory, writer, revision: end.revision, digest, versions: HashMap::new() })
+
+        let newest = catalogue::read_snapshots(&store, &keys).await?.archives.pop().context("no snapshot")?;
+        let file = Box::pin(snapshot::fetch_unnamed(&*store, &keys, &newest.archive, scratch)).await?;
+        let (database, progress) = ((file.try_clone()?, scratch), AtomicU64::new(0));
+        Box::pin(delta::replay_into(&store, &keys, last.stream, database, end.revision, Packs::Use, &progress)).await?;
+
+        Ok(Self {
+            writer: Writer::new(target, &keys, last.stream, last.writer).await?,
+            revision: end.revision,
+            digest: end.joint.context("no digest")?,
+            index: Database::open(file)?.index_at(end.revision)?,
+            versions: HashMap::new(),
+        })
     }
 
     /// Writes one delta for each list of puts, and the packs that the daemon would write.
-    pub(super) async fn append(&mut self, deltas: impl Iterator<Item = Vec<(String, String)>>) -> Result<()> {
+    pub(crate) async fn append(&mut self, deltas: impl Iterator<Item = Vec<(String, String)>>) -> Result<()> {
         let mut deltas = deltas.peekable();
         while deltas.peek().is_some() {
             crate::interrupt::check()?;
-            let batch: Vec<Delta> = deltas.by_ref().take(CONCURRENCY).map(|puts| self.delta(puts)).collect();
+            let batch = deltas.by_ref().take(CONCURRENCY).map(|puts| self.delta(puts)).collect::<Result<Vec<_>>>()?;
+
             let now = jiff::Timestamp::now();
-            let encoded = try_join_all(batch.into_iter().map(|delta| self.writer.pack(delta, now))).await?;
+            let encoded = try_join_all(batch.into_iter().map(|delta| self.writer.pack_checked(delta, now))).await?;
             try_join_all(encoded.iter().map(|delta| self.writer.put(delta))).await?;
+
             for pack in encoded.into_iter().filter_map(|delta| self.writer.add_to_pack(delta)) {
                 pack.upload().await?;
             }
         }
-        add_etags(&self.directory.join(delta::PREFIX))
+        Ok(())
     }
 
-    fn delta(&mut self, puts: Vec<(String, String)>) -> Delta {
+    fn delta(&mut self, puts: Vec<(String, String)>) -> Result<CheckedDelta> {
         let mut delta = Delta { follows: self.revision, joint: self.digest, leases: Vec::new(), records: Vec::new() };
         let mut digest = RevisionDigest::at(self.revision);
         for (key, value) in puts {
@@ -67,14 +82,6 @@ impl Generator {
             delta.records.push(record);
         }
         self.digest = digest.digest();
-        delta
+        Ok(CheckedDelta::applied_to(&mut self.index, delta)?)
     }
-}
-
-/// versitygw serves an object's `ETag` from an extended attribute.
-fn add_etags(path: &Utf8Path) -> Result<()> {
-    if path.is_dir() {
-        return path.read_dir_utf8()?.try_for_each(|entry| add_etags(entry?.path()));
-    }
-    Ok(setxattr(path.as_std_path(), "user.etag", b"\"generated\"", XattrFlags::empty())?)
 }
