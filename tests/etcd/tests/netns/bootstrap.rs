@@ -198,6 +198,6 @@ mod smoke {
 
         fs_err::remove_file(lineage)?;
         cluster.wait_healthy("once the store is usable")?;
-        cluster.finish(&log_gate())
+        cluster.finish(&log_gate().allow("LineageMissing", "the test deletes the invalid lineage object"))
     }
 }
