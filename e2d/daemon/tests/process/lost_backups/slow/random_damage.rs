@@ -154,6 +154,7 @@ impl Test {
             "SnapshotUnreadable",
             "SnapshotDamaged",
             "DeltaChainBroken",
+            "LineageMissing",
         ];
         self.cluster.finish(&allowing(&expected))
     }
