@@ -1,7 +1,7 @@
 //! A paused cluster whose bucket was emptied comes back by the printed steps.
 
 use anyhow::{Context as _, Result, ensure};
-use e2d_testkit::{Parts, run_command};
+use e2d_testkit::{Parts, run_command, wait_for};
 use e2d_tests_stack::{Account, CLUSTER, Machines, iam};
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -44,6 +44,8 @@ fn a_paused_cluster_is_recovered_from_the_old_versions() -> Result<()> {
     let pause = account.fail(RESUME)?;
     ensure!(pause.stderr.contains("check its data and repeat with --force"), "{pause}");
 
+    // The refusal needs only etcd, which starts before the API server.
+    wait_for(Duration::from_mins(3), "the API server", || account.kubectl(&["get", "--raw", "/readyz"]))?;
     let template = "go-template={{.data.password | base64decode}}";
     assert_eq!(account.kubectl(&["get", "secret", "database", "-o", template])?.trim(), "made-up");
     account.succeed(&[RESUME, &["--force"]].concat())?;
