@@ -112,10 +112,8 @@ async fn checksum_at(engine: &Engine, connection: &Connection, revision: Revisio
         return Err(Stop::Broken(Discontinuity::Behind(revision)));
     }
 
+    connection.begin_tracking(&engine.checksums).await;
     let mut follower = engine.checksums.follow().await;
-    if connection.begin_tracking() {
-        follower.clear();
-    }
     let checksum = follower.start_at(connection.client(), revision).await;
     engine.checksums.keep_current(follower, connection.client().clone());
 

@@ -65,8 +65,10 @@ impl Session {
         let audit = watch::Sender::new(None);
 
         let mut tasks = JoinSet::new();
-        tasks.spawn(delta_writer::run(engine.clone(), connection.clone(), events.clone(), recording.subscribe()));
-        tasks.spawn(audit::run(engine.clone(), events.clone(), audit.subscribe()));
+        let deltas = delta_writer::run(engine.clone(), connection.clone(), events.clone(), recording.subscribe());
+        let audits = audit::run(engine.clone(), events.clone(), audit.subscribe());
+        tasks.spawn(with_own_checksums(engine.clone(), connection.clone(), Box::pin(deltas)));
+        tasks.spawn(with_own_checksums(engine.clone(), connection.clone(), Box::pin(audits)));
         tasks.spawn(poll_auth(context, connection.clone(), events.clone()));
 
         Self {
@@ -121,6 +123,13 @@ impl Session {
             let _ = events.send(event).await;
         });
     }
+}
+
+/// Runs a task that uses the running checksums. A new epoch can begin without a comparison of checksums, so they may
+/// still be those of the etcd before a restore.
+async fn with_own_checksums(engine: Arc<Engine>, connection: Arc<Connection>, task: impl Future<Output = ()>) {
+    connection.begin_tracking(&engine.checksums).await;
+    task.await;
 }
 
 async fn poll_auth(context: Arc<Context>, connection: Arc<Connection>, events: mpsc::Sender<SessionEvent>) {

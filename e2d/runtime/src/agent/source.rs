@@ -19,6 +19,7 @@ pub(crate) use transport::certificates;
 
 use crate::code::Code;
 use crate::config::agent::SourceConfig;
+use crate::engine::live_checksums::LiveChecksums;
 use e2d_agent::HashRound;
 use e2d_core::base::id::{ClusterId, MemberId, Revision};
 use e2d_core::state::epoch_log::Position;
@@ -120,9 +121,16 @@ impl Connection {
         self.0.member.confirm().await
     }
 
-    /// Notes that the running checksum is that of this connection's etcd from now on. Returns `false` if it already was.
-    pub(crate) fn begin_tracking(&self) -> bool {
-        !self.0.is_tracked.swap(true, Ordering::Relaxed)
+    /// Discards the running checksums of any earlier connection, whose etcd may have had other keys at the same revisions.
+    pub(crate) async fn begin_tracking(&self, checksums: &LiveChecksums) {
+        if self.0.is_tracked.load(Ordering::Relaxed) {
+            return;
+        }
+
+        let mut follower = checksums.follow().await;
+        if !self.0.is_tracked.swap(true, Ordering::Relaxed) {
+            follower.clear();
+        }
     }
 
     /// Starts a new comparison of the members' keyspace hashes, which later observations report.

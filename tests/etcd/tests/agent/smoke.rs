@@ -35,6 +35,27 @@ fn a_standby_continues_the_epoch_of_a_killed_writer() -> Result<()> {
     cluster.finish(&LogGate::new())
 }
 
+/// S32: the agent has followed the discarded revisions, and must not state their checksums for the new ones.
+#[test]
+fn deltas_after_a_restore_of_etcd_to_a_followed_revision_can_be_restored() -> Result<()> {
+    let mut cluster = Setup::new("agent_followed", 1).plain()?;
+    cluster.put("key", "old")?;
+    let snapshot = cluster.save_snapshot("old.db")?;
+    cluster.start_agent(1, NO_DRILLS)?;
+    cluster.wait_healthy(1)?;
+    cluster.put("key", "discarded")?;
+    cluster.wait_for_backup_of("key", "discarded")?;
+
+    cluster.restore_members(&snapshot, None)?;
+    cluster.wait_for_backup_of("key", "old")?;
+    cluster.put("key", "new")?;
+    cluster.wait_for_backup_of("key", "new")?;
+
+    let after = State::of_etcd(&cluster, &cluster.endpoint(1), None)?;
+    State::of_restore(&cluster)?.assert_equals(&after, "the restore")?;
+    cluster.finish(&outages().allow("ContinuityLost", "etcd was restored"))
+}
+
 /// S28
 #[test]
 fn a_restore_of_etcd_starts_an_epoch_and_keeps_the_earlier_one() -> Result<()> {
