@@ -68,6 +68,10 @@ impl From<HistoryError> for Failure {
                 from a versioned bucket, run `e2d snapshot versions`"
                     .into()
             }
+            HistoryError::Database(DatabaseError::Record { .. }) => {
+                "the backups are damaged; check them with `e2d snapshot verify --drill`, or read an earlier revision"
+                    .into()
+            }
             HistoryError::NotCovered { nearest, .. } => {
                 let points =
                     nearest.iter().map(|Point { revision, time }| format!("`--revision {revision}` ({time:.0})"));

@@ -14,6 +14,7 @@ use camino::{Utf8Path, Utf8PathBuf};
 use clap::Args;
 use clap::CommandFactory as _;
 use clap::error::ErrorKind;
+use e2d_backup::database::DatabaseError;
 use e2d_backup::delta::ReplayError;
 use e2d_backup::legacy::PutError;
 use e2d_backup::snapshot::{Compaction, Export, FetchError, Repairs, Replayed, ReplayedError};
@@ -276,12 +277,16 @@ async fn to_url(
 
 /// `directory` is where the database was being written.
 fn fetch_failure(source: Source<'_>, error: ReplayedError, directory: &Utf8Path) -> Failure {
-    let is_local = matches!(
+    let has_corrupt_record =
+        matches!(error, ReplayedError::Replay(ReplayError::Database { source: DatabaseError::Record { .. }, .. }));
+    let is_about_a_file = matches!(
         error,
         ReplayedError::Fetch(FetchError::NoSpace { .. } | FetchError::File { .. })
             | ReplayedError::Replay(ReplayError::Database { .. })
             | ReplayedError::File(_)
     );
+    let is_local = is_about_a_file && !has_corrupt_record;
+
     let exit = match &error {
         ReplayedError::Fetch(error) if !is_local => exit_of(error.disposition()),
         ReplayedError::Replay(error) if !is_local => exit_of(error.disposition()),
