@@ -23,6 +23,7 @@ fn an_emptied_store_is_reported_with_a_higher_epoch() -> Result<()> {
 
     let gate = log_gate()
         .allow("BackupsIncomplete", "the test empties the store")
+        .allow("LineageMissing", "the test empties the store")
         .allow("cancelled a snapshot", "the store has lost the lease too");
     cluster.finish(&gate)
 }
