@@ -198,7 +198,7 @@ impl Survey {
         let (&(began_at, _), &(ended_at, _)) = (run.first()?, run.last()?);
         let &(damaged_at, _) = run.iter().find(|(time, change)| self.is_damage(change, *time))?;
 
-        // A running cluster goes on writing while the older backups are deleted.
+        // A running cluster keeps writing while the older backups are deleted.
         let last_write = self.created_between(Timestamp::MIN, damaged_at).last().map(|(time, _)| *time);
         let after_last_write = run.iter().map(|(time, _)| *time).find(|time| Some(*time) >= last_write);
         let mut likely_whole_at: Vec<Timestamp> = [began_at].into_iter().chain(after_last_write).collect();

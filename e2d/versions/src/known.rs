@@ -15,7 +15,7 @@ pub(super) struct Known {
 
 struct Range {
     after: Option<Key>,
-    /// Inclusive. `None` if the range goes on to the end of the prefix.
+    /// Inclusive. `None` if the range extends to the end of the prefix.
     until: Option<Key>,
 }
 

@@ -34,6 +34,6 @@ pub enum Deletion {
     Refused,
     /// The store keeps an old version, and protects it from these credentials.
     Recoverable,
-    /// A retention policy protects the object from everybody.
+    /// A retention policy protects the object, whatever the credentials.
     Immutable,
 }

@@ -74,7 +74,7 @@ impl S3Store {
         Ok(created.version_id.filter(|id| !matches!(id.as_str(), "" | "null")))
     }
 
-    /// Deletes a version for good. Returns `false` if the server refuses.
+    /// Permanently deletes a version. Returns `false` if the server refuses.
     async fn purge(&self, key: &str, version: &str, bypasses_lock: Option<bool>) -> Result<bool, StoreError> {
         let delete = |s3: Client| {
             let delete = s3.delete_object().bucket(&self.bucket.name).key(self.full_key(key)).version_id(version);

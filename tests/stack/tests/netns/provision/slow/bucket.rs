@@ -1,4 +1,4 @@
-//! The backup bucket: Object Lock, and backups that somebody has deleted.
+//! The backup bucket: Object Lock, and deleted backups.
 
 use crate::provision::account::{DOWN, PURGE, UP, assert_error, assert_up_to_date, finish, ids};
 use anyhow::Result;
