@@ -14,8 +14,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use tokio::sync::OwnedMutexGuard;
 use tokio_util::task::AbortOnDropHandle;
+use twox_hash::XxHash3_64;
 
-/// How many revisions' checksums are kept, at 8 bytes each. A writer's report may reach a standby 30 s late.
+/// How many revisions' checksums are kept, at 12 bytes each. A writer's report may reach a standby 30 s late.
 const MAX_RECENT: usize = 1 << 17;
 /// The most revisions that are read from etcd's history to update the index. etcd serves a scan more cheaply than more.
 const MAX_CATCH_UP: i64 = 10_000;
@@ -37,14 +38,43 @@ struct Known {
     /// The revision of the last entry of `recent`.
     last: Revision,
     recent: VecDeque<Checksum>,
+    /// The [`digest`] of each revision's records, up to `last`. The revision of a scan has none.
+    digests: VecDeque<u32>,
     /// The revision and checksum of the last snapshot that this process took.
     snapshot: Option<(Revision, Checksum)>,
 }
 
 impl Known {
     fn at(&self, revision: Revision) -> Option<Checksum> {
+        self.entry(&self.recent, revision)
+    }
+
+    fn digest_at(&self, revision: Revision) -> Option<u32> {
+        self.entry(&self.digests, revision)
+    }
+
+    /// Looks a revision up in a list that ends at `last`.
+    fn entry<T: Copy>(&self, list: &VecDeque<T>, revision: Revision) -> Option<T> {
         let age = usize::try_from(self.last.0.checked_sub(revision.0)?).ok()?;
-        self.recent.get(self.recent.len().checked_sub(age + 1)?).copied()
+        list.get(list.len().checked_sub(age + 1)?).copied()
+    }
+
+    /// Discards all revisions but the one that was just scanned.
+    fn restart_at(&mut self, revision: Revision, checksum: Checksum) {
+        self.last = revision;
+        self.recent = VecDeque::from([checksum]);
+        self.digests.clear();
+    }
+
+    fn push_next(&mut self, checksum: Checksum, digest: u32) {
+        if self.recent.len() == MAX_RECENT {
+            self.recent.pop_front();
+            self.digests.pop_front();
+        }
+
+        self.last = Revision(self.last.0 + 1);
+        self.recent.push_back(checksum);
+        self.digests.push_back(digest);
     }
 }
 
@@ -126,30 +156,35 @@ impl Follower {
         // The index has grown between the scan's pages, so those have left holes in the heap.
         allocator::release_free_pages();
 
-        let mut known = lock(&self.known);
-        known.last = revision;
-        known.recent.push_back(checksum);
+        lock(&self.known).restart_at(revision, checksum);
         Ok(checksum)
     }
 
     /// Applies all records of the next revision, unless the index has them already, and returns its checksum. Returns
-    /// `None` if the revision does not follow the known ones.
+    /// `None` if the revision does not follow the known ones, or is known with other records.
     pub(super) fn apply(&mut self, revision: Revision, records: &[Record]) -> Result<Option<Checksum>, DatabaseError> {
-        let mut known = lock(&self.known);
-        let is_next = revision.0 == known.last.0 + 1;
-        let Some(mut index) = self.index.take_if(|_| is_next) else { return Ok(known.at(revision)) };
+        let is_next = revision.0 == lock(&self.known).last.0 + 1;
+        let Some(mut index) = self.index.take_if(|_| is_next) else { return Ok(self.recall(revision, records)) };
 
         // An invalid record leaves the index between two revisions, so it is put back only on success.
         records.iter().try_for_each(|record| record.apply_to(&mut index))?;
         let checksum = index.checksum();
         *self.index = Some(index);
 
-        if known.recent.len() == MAX_RECENT {
-            known.recent.pop_front();
-        }
-        known.recent.push_back(checksum);
-        known.last = revision;
+        lock(&self.known).push_next(checksum, digest(records));
         Ok(Some(checksum))
+    }
+
+    /// Returns the checksum of a revision that was applied before.
+    ///
+    /// Other records mean that etcd was restored since, so all checksums are discarded. A delta would otherwise state
+    /// one that its records do not yield, and the audit would compare that value with itself.
+    fn recall(&mut self, revision: Revision, records: &[Record]) -> Option<Checksum> {
+        let applied = lock(&self.known).digest_at(revision)?;
+        if applied != digest(records) {
+            self.clear();
+        }
+        lock(&self.known).at(revision)
     }
 
     /// Applies etcd's changes up to a revision, as far as each arrives within `timeout`. A scan makes up for the rest.
@@ -189,6 +224,69 @@ pub(super) fn records(changes: Vec<Change>) -> impl Iterator<Item = Record> {
     })
 }
 
+/// Identifies the records of one revision. It detects accidents, so 32 bits are enough.
+fn digest(records: &[Record]) -> u32 {
+    let add = |digest, record: &Record| XxHash3_64::oneshot_with_seed(digest, &record.value);
+    records.iter().fold(0, add) as u32
+}
+
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use etcd_client::proto::PbKeyValue;
+    use prost::Message as _;
+
+    fn put(revision: i64, value: &str) -> [Record; 1] {
+        let put = PbKeyValue {
+            key: b"key".into(),
+            value: value.into(),
+            create_revision: 2,
+            mod_revision: revision,
+            version: revision - 1,
+            lease: 0,
+        };
+        let position = Position { revision: Revision(revision), change: 0 };
+        [Record { position, deletion: false, value: put.encode_to_vec() }]
+    }
+
+    /// Follows an etcd that is empty at revision 1.
+    async fn follow(checksums: &LiveChecksums) -> Follower {
+        let mut follower = checksums.follow().await;
+        *follower.index = Some(KeyIndex::default());
+        lock(&follower.known).restart_at(Revision(1), Checksum(0));
+        follower
+    }
+
+    #[tokio::test]
+    async fn a_revision_that_is_read_again_keeps_its_checksum() -> anyhow::Result<()> {
+        let checksums = LiveChecksums::default();
+        let mut follower = follow(&checksums).await;
+        let first = follower.apply(Revision(2), &put(2, "old"))?;
+        follower.apply(Revision(3), &put(3, "new"))?;
+
+        let second = follower.apply(Revision(2), &put(2, "old"))?;
+
+        assert!(first.is_some());
+        assert_eq!(second, first);
+        Ok(())
+    }
+
+    /// S32
+    #[tokio::test]
+    async fn other_records_at_a_known_revision_discard_all_checksums() -> anyhow::Result<()> {
+        let checksums = LiveChecksums::default();
+        let mut follower = follow(&checksums).await;
+        let discarded = follower.apply(Revision(2), &put(2, "discarded"))?.expect("revision 2 is next");
+
+        let stated = follower.apply(Revision(2), &put(2, "written after a restore"))?;
+        drop(follower);
+
+        assert_eq!(stated, None);
+        assert_eq!(checksums.prove(Revision(2), discarded), Proof::NeedsComparison(Revision(2)));
+        Ok(())
+    }
 }
