@@ -15,6 +15,8 @@ use std::time::{Duration, Instant};
 pub(super) enum Fault {
     /// The disks return to an image, and the last job runs again with other values.
     Rollback,
+    /// etcd is restored while e2d keeps running, and the last job runs again with other values.
+    Restore,
     /// A copy runs beside the cluster for a while. Either may lack a member.
     Copy,
     /// A copy takes writes while the cluster takes none, and the cluster then restarts.
@@ -29,8 +31,9 @@ pub(super) enum Fault {
 }
 
 impl Fault {
-    pub(super) const ALL: [Self; 7] = [
+    pub(super) const ALL: [Self; 8] = [
         Self::Rollback,
+        Self::Restore,
         Self::Copy,
         Self::RestartBesideCopy,
         Self::SiteFailover,
@@ -85,6 +88,7 @@ impl Nemesis {
     fn round(&mut self, fault: Fault) -> Result<()> {
         match fault {
             Fault::Rollback => self.roll_back(),
+            Fault::Restore => self.restore(),
             Fault::Copy => self.run_copy(),
             Fault::RestartBesideCopy => self.restart_beside_copy(),
             Fault::SiteFailover => self.fail_over(),
@@ -162,6 +166,21 @@ impl Nemesis {
         }
         self.maybe_write()?;
         self.site.connect_store(true)
+    }
+
+    fn restore(&mut self) -> Result<()> {
+        let point = self.site.restore_point()?;
+        let (job, value) = self.draw_job();
+        job.run(&self.site, &value)?;
+        wait_until_restorable(&self.site)?;
+
+        self.site.restore_etcd(&point)?;
+
+        // e2d finds an etcd that is behind the backups, or else one that has other keys at their revision.
+        if self.rng.random_bool(0.7) {
+            wait_until_restorable(&self.site)?;
+        }
+        job.run(&self.site, "repeated")
     }
 
     fn run_copy(&mut self) -> Result<()> {
@@ -293,7 +312,7 @@ impl Nemesis {
 }
 
 fn retire(site: Site) -> Result<()> {
-    let cause = "disks are rolled back and copied, and the store fails";
+    let cause = "disks are rolled back, restored and copied, and the store fails";
     let codes = [
         "BackupsAhead",
         "BackupsIncomplete",
@@ -308,6 +327,7 @@ fn retire(site: Site) -> Result<()> {
         "ContinuityUnknown",
         "SourceUnreachable",
         "SourceNoLeader",
+        "quarantined etcd data",
     ];
     site.finish(&codes.into_iter().fold(crate::log_gate(), |gate, code| gate.allow(code, cause)))
 }

@@ -1,6 +1,6 @@
 //! A cluster in its own network, with its own link to a backup store that other sites share.
 
-use anyhow::{Result, ensure};
+use anyhow::{Context as _, Result, ensure};
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_testkit::{LogGate, copy, wait_for};
 use e2d_tests_etcd::{Cluster, PlainCluster, Setup, WAIT_TIMEOUT, files};
@@ -22,6 +22,14 @@ pub(super) enum Kind {
     Names,
     /// Plain etcd, and `e2d agent`.
     Agents,
+}
+
+/// A state to which etcd can be restored.
+pub(super) enum RestorePoint {
+    /// For `e2d restore`.
+    Revision(i64),
+    /// For `etcdutl snapshot restore`.
+    Snapshot(Utf8PathBuf),
 }
 
 pub(super) struct Site {
@@ -123,6 +131,27 @@ impl Site {
             copy(&image.join(number.to_string()), disk)?;
         }
         Ok(())
+    }
+
+    /// Returns the current state of a site whose backups are complete.
+    pub(super) fn restore_point(&self) -> Result<RestorePoint> {
+        if self.has_agents {
+            return self.machines.save_snapshot("restore-point.db").map(RestorePoint::Snapshot);
+        }
+
+        let reply: Value = serde_json::from_str(&self.cluster().etcdctl(&["get", "nothing", "-w", "json"])?)?;
+        reply["header"]["revision"].as_i64().map(RestorePoint::Revision).context("no revision in etcdctl's answer")
+    }
+
+    /// Restores etcd as an operator would. The processes of e2d keep running, with what they know of the old history.
+    pub(super) fn restore_etcd(&mut self, point: &RestorePoint) -> Result<()> {
+        match point {
+            RestorePoint::Snapshot(file) => self.machines.restore_members(file, None),
+            RestorePoint::Revision(revision) => {
+                let restore = ["restore", "--revision", &revision.to_string(), "--cluster", "--yes", "--timeout=3m"];
+                self.cluster().run_e2d(1, &restore).map(drop)
+            }
+        }
     }
 
     /// Sets a machine's e2d binary for its next start; `None` is the one under test.
