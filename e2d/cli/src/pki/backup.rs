@@ -67,7 +67,8 @@ impl SecretsArgs {
             let (store, keys) = open_for_reading(&as_of.apply(self.store.site().await?)).await?;
             let Some(SecretsBackup { secrets, passed_over }) = secrets::newest(&*store, &keys).await.map_err(failed)?
             else {
-                let hint = "check --snapshot-url, or create a backup with `e2d pki backup DIR`";
+                let hint = "check --snapshot-url, or create a backup with `e2d pki backup DIR`; if a versioned bucket \
+                            was emptied, `e2d snapshot versions` shows the time to pass as --as-of";
                 return Err(Failure::failed_with_hint(SecretsCommandError::Empty(store.describe()), hint)
                     .reason(Code::SecretsNotFound));
             };
