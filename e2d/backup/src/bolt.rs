@@ -8,11 +8,13 @@
 //! [`crate::database`]. Sources: bbolt `internal/common/{meta,page,bucket,inode}.go` for the format and `tx_check.go`
 //! for the consistency rules.
 
+mod abridged;
 mod cursor;
 mod extend;
 mod meta;
 mod page;
 
+pub(crate) use abridged::{Abridged, Abridger, Fate};
 pub use cursor::Cursor;
 pub use extend::{Extension, Tail};
 pub(crate) use meta::MAGIC;
@@ -59,6 +61,8 @@ pub enum BoltError {
 pub struct Bolt<R> {
     file: R,
     meta: Meta,
+    /// Set if `file` is an abridged copy, which is only read.
+    abridged: Option<abridged::Locations>,
 }
 
 /// The root of a bucket's B+tree.
@@ -81,7 +85,7 @@ impl<R: Read + Seek> Bolt<R> {
         if actual_bytes < needed_bytes {
             return Err(BoltError::Truncated { actual_bytes, needed_bytes });
         }
-        Ok(Self { file, meta })
+        Ok(Self { file, meta, abridged: None })
     }
 
     #[must_use]
@@ -112,7 +116,10 @@ impl<R: Read + Seek> Bolt<R> {
     }
 
     fn page(&mut self, id: u64) -> Result<Page, BoltError> {
-        Page::read(&mut self.file, &self.meta, id)
+        match &self.abridged {
+            Some(locations) => locations.read_page(&mut self.file, id),
+            None => Page::read(&mut self.file, &self.meta, id),
+        }
     }
 }
 

@@ -26,6 +26,10 @@ struct Entry {
     hash: u64,
 }
 
+pub(crate) fn hash_record(record: &[u8]) -> u64 {
+    XxHash3_64::oneshot(record)
+}
+
 impl Default for KeyIndex {
     fn default() -> Self {
         Self { seed: rand::random(), shards: vec![Vec::new(); SHARDS], sum: 0 }
@@ -45,7 +49,11 @@ impl KeyIndex {
 
     /// Adds or replaces a key. `record` is its encoded `mvccpb.KeyValue`.
     pub fn put(&mut self, key: &[u8], record: &[u8]) {
-        let hash = XxHash3_64::oneshot(record);
+        self.put_hash(key, hash_record(record));
+    }
+
+    /// Like [`Self::put`], with the result of [`hash_record`].
+    pub(crate) fn put_hash(&mut self, key: &[u8], hash: u64) {
         let (shard, fingerprint) = self.locate(key);
 
         let replaced = match shard.binary_search_by_key(&fingerprint, |entry| entry.fingerprint) {

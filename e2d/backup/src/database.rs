@@ -7,6 +7,7 @@
 //! The WAL is not read; a stopped member may have up to 10,000 more entries there. Sources: etcd
 //! `server/storage/schema`, `server/storage/mvcc/{revision,kvstore}.go`.
 
+mod abridged;
 mod facts;
 mod latest;
 mod record;
@@ -14,6 +15,7 @@ mod repair;
 mod since;
 mod skeleton;
 
+pub(crate) use abridged::abridger;
 pub use facts::{Alarm, AlarmKind, Facts, Lease, Member};
 pub use latest::Latest;
 pub use record::{Change, KeyValue, Position, Record};
@@ -62,7 +64,10 @@ impl<R: Read + Seek> Database<R> {
     /// Opens a database, with or without a snapshot's SHA-256 trailer. The trailer is not checked here: see
     /// [`crate::snapshot`].
     pub fn open(file: R) -> Result<Self, DatabaseError> {
-        let mut bolt = Bolt::open(file)?;
+        Self::of_bolt(Bolt::open(file)?)
+    }
+
+    fn of_bolt(mut bolt: Bolt<R>) -> Result<Self, DatabaseError> {
         let mut reached = ReachedPages::new(bolt.meta());
         let buckets = bolt.buckets(&mut reached)?;
         let keyspace = buckets.get(b"key".as_slice()).cloned().ok_or(DatabaseError::NotEtcd("key"))?;

@@ -2,6 +2,7 @@
 //!
 //! Backups may be stored or extracted on etcd's disk, and etcd stops when that disk is full.
 
+use e2d_pace::Writeback;
 use rustix::io::Errno;
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom, Write};
@@ -36,17 +37,18 @@ pub struct ReservedFile {
     file: File,
     /// How much can be written before the next check.
     allowance_bytes: u64,
+    writeback: Option<Writeback>,
 }
 
 impl ReservedFile {
     #[must_use]
     pub fn new(file: File) -> Self {
-        Self { file, allowance_bytes: 0 }
+        Self { file, allowance_bytes: 0, writeback: Writeback::of_current_job() }
     }
 
     /// Returns a file that may fill the disk.
     pub(crate) fn unlimited(file: File) -> Self {
-        Self { file, allowance_bytes: u64::MAX }
+        Self { file, allowance_bytes: u64::MAX, writeback: None }
     }
 
     #[must_use]
@@ -73,8 +75,13 @@ impl Write for ReservedFile {
             self.allowance_bytes = allowance(DiskSpace::of(&self.file)?, wanted_bytes)?;
         }
 
-        self.allowance_bytes -= wanted_bytes;
-        self.file.write(bytes)
+        let written = match &mut self.writeback {
+            Some(writeback) => writeback.to(&self.file).write(bytes)?,
+            None => self.file.write(bytes)?,
+        };
+        self.allowance_bytes -= written as u64;
+        e2d_pace::spend_blocking(written);
+        Ok(written)
     }
 
     fn flush(&mut self) -> io::Result<()> {

@@ -17,6 +17,13 @@ pub(crate) fn at_low_priority<T: Send>(work: impl FnOnce() -> T + Send) -> T {
     done.unwrap_or_else(|panic| std::panic::resume_unwind(panic))
 }
 
+/// Makes work for a blocking thread part of the current job, with a low priority if that is paced.
+pub(crate) fn in_current_job<T: Send>(work: impl FnOnce() -> T + Send) -> impl FnOnce() -> T + Send {
+    let is_paced = e2d_pace::Pace::current().is_some();
+    let work = e2d_pace::inherit(work);
+    move || if is_paced { at_low_priority(work) } else { work() }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

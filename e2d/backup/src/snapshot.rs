@@ -20,6 +20,7 @@ mod plain;
 mod read;
 mod replayed;
 mod temp_file;
+mod unpack;
 mod write;
 
 pub use check::{

@@ -22,7 +22,7 @@ enum Layer {
 /// Returns the layer of the package in `dir`, a path relative to the workspace root.
 fn layer(dir: &str) -> Option<Layer> {
     Some(match dir {
-        "e2d/commit" | "e2d/core" | "e2d/support" => Layer::Core,
+        "e2d/commit" | "e2d/core" | "e2d/pace" | "e2d/support" => Layer::Core,
         "e2d/agent"
         | "e2d/gossip"
         | "e2d/etcd"

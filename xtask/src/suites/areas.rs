@@ -35,6 +35,7 @@ const AREAS: &[(&str, &[&str])] = &[
     ("e2d/daemon", &["kube", PLATFORMS]),
     ("e2d/fuzz", GATE_ONLY),
     ("e2d/history", &[PLATFORMS]),
+    ("e2d/pace", &["kube", PLATFORMS]),
     ("e2d/runtime", &["kube", PLATFORMS]),
     ("e2d/versions", &[PLATFORMS]),
     ("tests/bench", GATE_ONLY),

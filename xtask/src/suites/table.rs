@@ -138,6 +138,7 @@ const SUITES: [Suite; 22] = [
             all("e2d-gossip"),
             all("e2d-history"),
             all("e2d-netns"),
+            all("e2d-pace"),
             all("e2d-pki"),
             all("e2d-runtime"),
             all("e2d-sim"),

@@ -164,6 +164,11 @@ impl Cursor {
         self.leaf.as_ref().is_some_and(|leaf| leaf.is_bucket)
     }
 
+    /// Returns whether the current value is the replacement in an abridged copy.
+    pub(crate) fn is_abridged(&self) -> bool {
+        self.stack.last().is_some_and(|frame| frame.page.is_abridged)
+    }
+
     /// Reads the current value into `out`, or fails if it exceeds `limit_bytes`. Leaves `out` empty if the cursor is
     /// before the first key or after the last.
     pub fn value<R: Read + Seek>(

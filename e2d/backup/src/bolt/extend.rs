@@ -151,7 +151,7 @@ impl<F: Read + Write + Seek> Extension<F> {
         }
         let root = self.close(&mut tail)?;
         self.flush()?;
-        let Bolt { mut file, mut meta } = self.bolt;
+        let Bolt { mut file, mut meta, .. } = self.bolt;
         (meta.root, meta.pages, meta.freelist) = (root, self.first_pending, None);
         meta.transaction += 1;
         file.seek(SeekFrom::Start(meta.offset()))?;

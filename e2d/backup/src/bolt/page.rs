@@ -5,7 +5,7 @@ use std::io::{Read, Seek, SeekFrom};
 use std::ops::Range;
 
 pub(super) const HEADER_BYTES: u64 = 16;
-const ELEMENT_BYTES: u64 = 16;
+pub(super) const ELEMENT_BYTES: u64 = 16;
 /// Maximum bytes of a page kept in memory: the header plus the largest possible element array. Values beyond that are
 /// read on demand.
 const HEAD_BYTES: u64 = HEADER_BYTES + ELEMENT_BYTES * u16::MAX as u64;
@@ -26,6 +26,8 @@ pub(super) struct Page {
     pub(super) count: usize,
     /// The number of file pages that this page occupies, including overflow pages. 0 for an inline page.
     pub(super) length: u64,
+    /// Whether its values were replaced in an abridged copy.
+    pub(super) is_abridged: bool,
     start: u64,
     size_bytes: u64,
     head: Vec<u8>,
@@ -77,12 +79,35 @@ impl Page {
             file.read_exact(&mut head[page_bytes as usize..])?;
         }
 
-        Self { id, kind, count, length, start, size_bytes, head }.checked()
+        Self { id, kind, count, length, is_abridged: false, start, size_bytes, head }.checked()
     }
 
     pub(super) fn inline(bytes: &[u8]) -> Result<Self, BoltError> {
         let (_, kind, count, _) = header(bytes).ok_or(BoltError::Page { page: 0, what: "invalid page type" })?;
-        Self { id: 0, kind, count, length: 0, start: 0, size_bytes: bytes.len() as u64, head: bytes.to_vec() }.checked()
+        let (size_bytes, head) = (bytes.len() as u64, bytes.to_vec());
+        Self { id: 0, kind, count, length: 0, is_abridged: false, start: 0, size_bytes, head }.checked()
+    }
+
+    /// Returns the size of the page that `bytes` start with, if [`Self::read`] would accept its header as that of `id`.
+    pub(super) fn span_bytes(bytes: &[u8], meta: &Meta, id: u64) -> Option<u64> {
+        let (id_in_header, _, _, overflow) = header(bytes)?;
+        let is_valid = id >= 2 && id_in_header == id && id + overflow < meta.pages;
+        is_valid.then(|| (overflow + 1) * u64::from(meta.page_size_bytes))
+    }
+
+    /// Parses the elements of a page that is in memory with its overflow pages. Its keys and values stay in `span`.
+    pub(super) fn of_span(span: &[u8]) -> Result<Self, BoltError> {
+        let count = header(span).map_or(0, |(_, _, count, _)| count as u64);
+        let head = &span[..span.len().min((HEADER_BYTES + ELEMENT_BYTES * count) as usize)];
+        Ok(Self { size_bytes: span.len() as u64, ..Self::of_copy(head.to_vec(), false)? })
+    }
+
+    /// Parses a page of an abridged copy, which has the original's header.
+    pub(super) fn of_copy(head: Vec<u8>, is_abridged: bool) -> Result<Self, BoltError> {
+        let (id, kind, count, overflow) =
+            header(&head).ok_or(BoltError::Page { page: 0, what: "invalid page type" })?;
+        let size_bytes = head.len() as u64;
+        Self { id, kind, count, length: overflow + 1, is_abridged, start: 0, size_bytes, head }.checked()
     }
 
     fn checked(self) -> Result<Self, BoltError> {

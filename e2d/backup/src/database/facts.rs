@@ -196,6 +196,9 @@ impl<R: Read + Seek> Database<R> {
             if cursor.is_bucket() {
                 return Err(corrupt("unexpected nested bucket".to_owned()));
             }
+            if cursor.is_abridged() {
+                return Err(corrupt("unexpected record of the keyspace".to_owned()));
+            }
             cursor.value(&mut self.bolt, MAX_ENTRY_BYTES, &mut value)?;
             each(cursor.key(), &value).map_err(corrupt)?;
         }
@@ -346,7 +349,7 @@ pub(super) fn keyspace<R: Read + Seek>(
         changes += 1;
         match head {
             Some(head) if deletion => index.delete(&head.key),
-            Some(head) => index.put(&head.key, history.value()),
+            Some(head) => index.put_hash(&head.key, history.hash()),
             None => {}
         }
     }

@@ -4,9 +4,11 @@
 //! randomly keyed 128-bit fingerprint and the position of its latest record. If that exceeds the memory limit, keys
 //! are partitioned by fingerprint and each partition gets its own pass.
 
+use super::abridged;
 use super::record::{self, Position};
 use super::{Database, DatabaseError, KeyValue, MAX_VALUE_BYTES};
 use crate::bolt::{Cursor, ReachedPages};
+use crate::checksum::hash_record;
 use e2d_core::base::id::Revision;
 use prost::Message as _;
 use std::collections::HashMap;
@@ -158,9 +160,9 @@ impl History {
         Ok(Some((position, deletion, record::head(position, deletion, &self.value)?)))
     }
 
-    /// Returns the encoded value of the last record.
-    pub(super) fn value(&self) -> &[u8] {
-        &self.value
+    /// Returns what the last record, a put, adds to the checksum.
+    pub(super) fn hash(&self) -> u64 {
+        if self.cursor.is_abridged() { abridged::hash_in(&self.value) } else { hash_record(&self.value) }
     }
 
     pub(super) fn into_reached(self) -> ReachedPages {

@@ -10,6 +10,7 @@ use crate::checksum::KeyIndex;
 use crate::database::{Database, DatabaseError, Lease, Position, Record};
 use crate::disk_reserve::ReservedFile;
 use crate::keys::Keys;
+use crate::priority::in_current_job;
 use crate::store::{Disposition, Store};
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_core::base::id::Revision;
@@ -213,7 +214,7 @@ pub(super) async fn in_thread<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, DatabaseError> + Send + 'static,
 ) -> Result<T, DatabaseError> {
     let join_failed = |error: tokio::task::JoinError| Err(BoltError::Io(error.into()).into());
-    tokio::task::spawn_blocking(work).await.unwrap_or_else(join_failed)
+    tokio::task::spawn_blocking(in_current_job(work)).await.unwrap_or_else(join_failed)
 }
 
 /// A decoded delta that is waiting to be applied.

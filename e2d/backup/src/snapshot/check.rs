@@ -5,8 +5,9 @@
 //! nothing about the snapshot, so it returns an error and stores no result.
 
 use super::decode::Checksums;
-use super::read::{FetchError, fetch_to_temp_with};
+use super::read::{FetchError, fetch_to_temp_with, fetch_with};
 use super::temp_file::TempFile;
+use super::unpack::Source;
 use super::{Part, SnapshotName, StoredSnapshot};
 use crate::checksum::Checksum;
 use crate::database::{Database, DatabaseError, Facts};
@@ -178,8 +179,8 @@ impl CheckError {
 
 /// Verifies a snapshot and stores the result.
 ///
-/// The database is extracted to an unlinked file in `scratch`, which needs enough disk space for it. A crash leaves
-/// nothing there. `nonce` must be fresh for each check.
+/// The database is extracted to an unlinked file in `scratch`, usually without its values. A damaged one needs disk
+/// space for a whole copy. A crash leaves nothing there. `nonce` must be fresh for each check.
 pub async fn check(
     store: &dyn Store,
     keys: &Keys,
@@ -245,8 +246,20 @@ async fn read_back_with(
     checksums: Checksums,
 ) -> Result<Examined, CheckError> {
     let claimed = snapshot.manifest.revision;
-    let verify = move |temp_file| verify_database(temp_file, claimed);
-    match fetch_to_temp_with(store, keys, snapshot, scratch, (checksums, true), &AtomicU64::new(0), verify).await {
+    let (options, read_bytes) = ((checksums, true), AtomicU64::new(0));
+
+    // An abridged copy can prove that the database is valid. Anything else takes a second download, into a whole copy.
+    let verified = match Box::pin(fetch_with(store, keys, snapshot, scratch, options, &read_bytes, read_abridged)).await
+    {
+        Ok(Some((facts, checksum))) => Ok(Ok(judge(facts, checksum, claimed))),
+        Ok(None) => {
+            let verify = move |temp_file| verify_database(temp_file, claimed);
+            Box::pin(fetch_to_temp_with(store, keys, snapshot, scratch, options, &read_bytes, verify)).await
+        }
+        Err(error) => Err(error),
+    };
+
+    match verified {
         Ok(examined) => examined.map_err(CheckError::Scratch),
         Err(error) if error.is_damage() => Ok(damaged(&error).into()),
         Err(error) => Err(CheckError::Fetch(error)),
@@ -317,16 +330,26 @@ pub async fn record_drill(
     update_check(store, snapshot, |before| before.map(with_drill)).await.map(|written| written.is_some())
 }
 
+fn read_abridged(source: Source) -> Result<Option<(Facts, Checksum)>, FetchError> {
+    let unpacked = source.unpack_abridged()?;
+    Ok(unpacked.and_then(|(abridged, mut copy)| abridged.facts_and_checksum(copy.file()).ok()))
+}
+
 fn verify_database(mut temp_file: TempFile, claimed: Revision) -> Result<Examined, DatabaseError> {
     match Database::open(temp_file.file()).and_then(|mut database| database.facts_and_checksum()) {
-        Ok((facts, _)) if facts.revision < claimed => {
-            let reason = format!("revision mismatch: database has {}, manifest has {claimed}", facts.revision);
-            Ok(Outcome::Damaged { reason }.into())
-        }
-        Ok((facts, checksum)) => Ok(Examined { outcome: Outcome::Sound(facts.into()), checksum: Some(checksum) }),
+        Ok((facts, checksum)) => Ok(judge(facts, checksum, claimed)),
         Err(error @ DatabaseError::Bolt(crate::bolt::BoltError::Io(_))) => Err(error),
         Err(error) => Ok(damaged(&error).into()),
     }
+}
+
+/// Holds a valid database against the revision that its manifest has `claimed`.
+fn judge(facts: Facts, checksum: Checksum, claimed: Revision) -> Examined {
+    if facts.revision < claimed {
+        let reason = format!("revision mismatch: database has {}, manifest has {claimed}", facts.revision);
+        return Outcome::Damaged { reason }.into();
+    }
+    Examined { outcome: Outcome::Sound(facts.into()), checksum: Some(checksum) }
 }
 
 impl From<Facts> for DatabaseSummary {

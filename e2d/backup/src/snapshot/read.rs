@@ -3,32 +3,25 @@
 //! Interrupted downloads resume. The file appears only after its checksums match, so a failure or crash leaves no
 //! partial file.
 
-use super::decode::{Checksums, DecodeError, decode_with};
+use super::decode::{Checksums, DecodeError};
 use super::temp_file::{Durability, TempFile};
-use super::{Manifest, Part, SnapshotForm, StoredSnapshot};
-use crate::disk_reserve::DiskSpace;
-use crate::keys::{DataKey, KeyError, Keys};
-use crate::page_cache;
+use super::unpack::Source;
+use super::{Part, SnapshotForm, StoredSnapshot};
+use crate::keys::{KeyError, Keys};
 use crate::pipe::{self, CHUNK_BYTES, TaskWriter};
 use crate::priority::at_low_priority;
 use crate::store::{Disposition, Key, Span, Store, StoreError};
 use bytes::BytesMut;
 use camino::{Utf8Path, Utf8PathBuf};
-use rustix::fs::Advice;
+use e2d_pace::Pace;
 use std::fs::File;
-use std::io::{self, Seek as _, Write as _};
-use std::num::NonZeroU64;
-use std::ops::Range;
+use std::io::{self, Write as _};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 use tokio::io::AsyncReadExt as _;
 
 /// A download fails after this many consecutive attempts without progress. The backoff grows by a second each time.
 const MAX_STALLED_ATTEMPTS: u32 = 5;
-/// Allowance for file system overhead.
-const OVERHEAD_BYTES: u64 = 1024 * 1024;
-/// How much is written between requests for writeback.
-const WRITEBACK_BYTES: u64 = 4 * 1024 * 1024;
 
 /// A snapshot could not be downloaded. No file is left behind.
 #[derive(Debug, thiserror::Error)]
@@ -203,12 +196,27 @@ pub(super) async fn fetch_to_temp_with<T: Send + 'static>(
     read_bytes: &AtomicU64,
     then: impl FnOnce(TempFile) -> T + Send + 'static,
 ) -> Result<T, FetchError> {
-    let key = keys.load_snapshot_key(store, snapshot).await.map_err(FetchError::Key)?;
+    let unpack = move |source: Source| source.unpack().map(then);
+    fetch_with(store, keys, snapshot, dir, (checksums, protects_etcd), read_bytes, unpack).await
+}
 
-    let (pipe_writer, pipe_reader) = pipe::into_thread();
+/// Downloads a snapshot while `unpack` consumes it on a blocking thread. A paced job always protects etcd.
+pub(super) async fn fetch_with<T: Send + 'static>(
+    store: &dyn Store,
+    keys: &Keys,
+    snapshot: &StoredSnapshot,
+    dir: &Utf8Path,
+    (checksums, protects_etcd): (Checksums, bool),
+    read_bytes: &AtomicU64,
+    unpack: impl FnOnce(Source) -> Result<T, FetchError> + Send + 'static,
+) -> Result<T, FetchError> {
+    let key = keys.load_snapshot_key(store, snapshot).await.map_err(FetchError::Key)?;
+    let protects_etcd = protects_etcd || Pace::current().is_some();
+
+    let (pipe_writer, stored) = pipe::into_thread();
     let manifest = snapshot.manifest.clone();
-    let dir = dir.to_owned();
-    let unpack = move || unpack(pipe_reader, &manifest, key.as_ref(), (checksums, protects_etcd), &dir).map(then);
+    let source = Source { stored, manifest, key, checksums, protects_etcd, dir: dir.to_owned() };
+    let unpack = e2d_pace::inherit(move || unpack(source));
     let mut thread =
         tokio::task::spawn_blocking(move || if protects_etcd { at_low_priority(unpack) } else { unpack() });
 
@@ -233,91 +241,6 @@ fn flatten_join<T>(
         Err(FetchError::Decode { archive: snapshot.name(), source })
     };
     unpacked.unwrap_or_else(join_failed)
-}
-
-/// Decrypts, decompresses and verifies a snapshot's `stored` data into a temporary file in `dir`. Returns the file,
-/// positioned at its end.
-///
-/// Fails before writing if the database would not fit. With `protects_etcd`, a reserve of disk space must also stay
-/// free throughout, for an etcd on the same disk.
-fn unpack(
-    stored: impl io::Read,
-    manifest: &Manifest,
-    key: Option<&DataKey>,
-    (checksums, protects_etcd): (Checksums, bool),
-    dir: &Utf8Path,
-) -> Result<TempFile, FetchError> {
-    let failed = |source| FetchError::File { path: dir.to_owned(), source };
-    let mut temp_file = TempFile::new(dir).map_err(failed)?;
-
-    let space = temp_file.space().map_err(failed)?;
-    let reserved_bytes = if protects_etcd { space.reserved_bytes() } else { 0 };
-    let needed_bytes = manifest.plain.size_bytes.saturating_add(OVERHEAD_BYTES.max(reserved_bytes));
-    if space.available_bytes < needed_bytes {
-        let available_bytes = space.available_bytes;
-        return Err(FetchError::NoSpace { path: dir.to_owned(), needed_bytes, available_bytes });
-    }
-
-    // With `Some`, the writer flushes in small steps, because the kernel's bursts would delay etcd's fsyncs.
-    // A verification copy that fits in the page cache needs no flushing: it is deleted before it reaches the disk.
-    let stays_in_cache = protects_etcd && page_cache::can_hold(manifest.plain.size_bytes);
-    let unflushed = if stays_in_cache { None } else { Some(0..0) };
-    let file = ReserveWriter { file: temp_file.file(), reserved_bytes, unflushed };
-
-    let decoded = pipe::write_in_thread(file, |plain| decode_with(stored, manifest, key, checksums, plain));
-    if let Err(source) = decoded.map_err(DecodeError::Plain).flatten() {
-        // Measure again, because other processes also write to this disk.
-        let available_bytes = temp_file.space().map_or(0, |space| space.available_bytes);
-        return Err(classify_decode_error(manifest, dir, available_bytes, source));
-    }
-
-    temp_file.file().seek(io::SeekFrom::End(0)).map_err(failed)?;
-    Ok(temp_file)
-}
-
-/// A file writer that fails once the free disk space drops below the reserve.
-struct ReserveWriter<'a> {
-    file: &'a mut File,
-    reserved_bytes: u64,
-    /// The byte range whose writeback has not started. `None` if the file is expected to stay in the page cache.
-    unflushed: Option<Range<u64>>,
-}
-
-impl io::Write for ReserveWriter<'_> {
-    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        if self.reserved_bytes > 0 && DiskSpace::of(self.file)?.available_bytes < self.reserved_bytes {
-            return Err(io::ErrorKind::StorageFull.into());
-        }
-        let written = self.file.write(bytes)?;
-        if let Some(range) = &mut self.unflushed {
-            range.end += written as u64;
-            if let Some(length) = NonZeroU64::new(range.end - range.start).filter(|of| of.get() >= WRITEBACK_BYTES) {
-                // Linux starts writing these pages without waiting, and keeps them cached because they are dirty.
-                let _ = rustix::fs::fadvise(&*self.file, range.start, Some(length), Advice::DontNeed);
-                range.start = range.end;
-            }
-        }
-        Ok(written)
-    }
-
-    fn flush(&mut self) -> io::Result<()> {
-        self.file.flush()
-    }
-}
-
-/// Converts a decode error. A local write failure is reported with its path, and not as a corrupt snapshot.
-fn classify_decode_error(manifest: &Manifest, dir: &Utf8Path, available_bytes: u64, source: DecodeError) -> FetchError {
-    let path = dir.to_owned();
-    match source {
-        DecodeError::Plain(source)
-            if matches!(source.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded) =>
-        {
-            let needed_bytes = manifest.plain.size_bytes.saturating_add(OVERHEAD_BYTES);
-            FetchError::NoSpace { path, needed_bytes, available_bytes }
-        }
-        DecodeError::Plain(source) => FetchError::File { path, source },
-        source => FetchError::Decode { archive: manifest.name(), source },
-    }
 }
 
 /// Streams a snapshot's data object into `feed`, the pipe to the thread that decodes it.
@@ -398,29 +321,4 @@ async fn download_from(
         }
     }
     Ok(Some(DownloadEnd::Complete))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use rustix::io::Errno;
-
-    /// S15 S21: the error for a disk that fills up during extraction gives the path and the space needed.
-    #[test]
-    fn full_disk_error_reports_path_and_needed_space() {
-        let manifest = include_bytes!("../../tests/data/golden/manifest-v1.json");
-        let manifest = Manifest::decode(manifest).unwrap().manifest;
-        let classify =
-            |errno: Errno| classify_decode_error(&manifest, "/scratch".into(), 9, DecodeError::Plain(errno.into()));
-        for errno in [Errno::NOSPC, Errno::DQUOT] {
-            let error = classify(errno);
-            let needed = manifest.plain.size_bytes + OVERHEAD_BYTES;
-            assert_eq!(
-                error.to_string(),
-                format!("not enough disk space for /scratch: need {needed} bytes, 9 available")
-            );
-            assert!(!error.is_damage());
-        }
-        assert_eq!(classify(Errno::IO).to_string(), "cannot write /scratch");
-    }
 }

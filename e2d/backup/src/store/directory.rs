@@ -69,7 +69,7 @@ impl DirectoryStore {
         work: impl FnOnce(&Location) -> Result<T, DirectoryError> + Send + 'static,
     ) -> Result<T, StoreError> {
         let location = self.location.clone();
-        let done = tokio::task::spawn_blocking(move || work(&location)).await;
+        let done = tokio::task::spawn_blocking(e2d_pace::inherit(move || work(&location))).await;
         done.unwrap_or_else(|error| Err(join_failed(error.into())))
             .map_err(|failure| failure.for_object(self.location.url(object)))
     }

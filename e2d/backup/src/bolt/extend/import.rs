@@ -11,7 +11,7 @@ impl<F: Read + Write + Seek> Extension<F> {
         let meta = Meta { page_size_bytes, pages: 3, transaction: 0, root: 2, freelist: None };
         file.seek(SeekFrom::Start(meta.offset()))?;
         file.write_all(&meta.encode())?;
-        let (first_pending, bolt) = (meta.root, Bolt { file, meta });
+        let (first_pending, bolt) = (meta.root, Bolt { file, meta, abridged: None });
         let mut created = Self { bolt, buckets: BTreeMap::new(), pending: Vec::new(), first_pending };
         // Writes the empty root page.
         created.close(&mut Tail::default())?;

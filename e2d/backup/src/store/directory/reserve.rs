@@ -5,6 +5,7 @@ use super::super::Key;
 use super::location::DirectoryError;
 use crate::delta;
 use crate::disk_reserve::DiskSpace;
+use e2d_pace::Writeback;
 use rustix::fs::Advice;
 use rustix::io::Errno;
 use std::fs::File;
@@ -28,12 +29,20 @@ pub(super) fn copy(
     file: &mut File,
     space: fn(&File) -> Result<DiskSpace, Errno>,
 ) -> Result<u64, DirectoryError> {
+    let mut writeback = Writeback::of_current_job();
     let mut size_bytes = 0;
     loop {
-        let step = io::copy(&mut source.take(STEP_BYTES), file)?;
-        // Start writeback of this step without waiting. Where this has no effect, `fsync` writes it later.
-        let _ = rustix::fs::fadvise(&*file, size_bytes, NonZeroU64::new(step), Advice::DontNeed);
+        let mut source = source.take(STEP_BYTES);
+        let step = if let Some(writeback) = &mut writeback {
+            io::copy(&mut source, &mut writeback.to(file))?
+        } else {
+            let step = io::copy(&mut source, file)?;
+            // Start writeback of this step without waiting. Where this has no effect, `fsync` writes it later.
+            let _ = rustix::fs::fadvise(&*file, size_bytes, NonZeroU64::new(step), Advice::DontNeed);
+            step
+        };
         size_bytes += step;
+
         let found = space(file)?;
         let (available_bytes, reserved_bytes) = (found.available_bytes, found.reserved_bytes());
         if available_bytes < reserved_bytes {
