@@ -103,7 +103,7 @@ async fn open(site: &SiteConfig, epoch: EpochFlag, wanted: Wanted) -> Result<(Hi
     let mut catalog = Box::pin(Catalog::open_without_deltas(site)).await?;
     catalog.narrow(epoch, wanted).await?;
 
-    let scratch = std::env::var("TMPDIR").ok().filter(|path| !path.is_empty());
+    let scratch = std::env::var("TMPDIR").ok().filter(|path| !path.is_empty() && site.scratch_dir.is_none());
     let scratch = scratch.map_or_else(|| scratch_dir(site), Into::into);
     let mut history = History::new(
         (catalog.store.clone(), catalog.keys.clone()),

@@ -11,6 +11,7 @@ mod export;
 mod histories;
 mod import;
 mod list;
+mod local_etcd;
 mod progress;
 mod prune;
 mod rewrap;
@@ -42,8 +43,11 @@ use e2d_backup::choice::Trust;
 use e2d_core::base::id::Revision;
 use e2d_runtime::config::store::Location;
 use e2d_runtime::config::{self, InvalidConfigError, RawConfig, SiteConfig};
+use e2d_runtime::engine::scratch;
+use e2d_runtime::engine::yielding::Job;
 use e2d_runtime::proto::StatusReply;
 use e2d_terminal::conventions::Flags as _;
+use local_etcd::beside_local_etcd;
 use std::ffi::OsString;
 use std::str::FromStr;
 use tokio::signal::unix::{SignalKind, signal};
@@ -79,6 +83,9 @@ pub struct StoreArgs {
     /// Maximum backup age [env: `E2D_SNAPSHOT_RETENTION_TIME`]
     #[arg(long, value_name = "DURATION", global = true, help_heading = "Backup options")]
     snapshot_retention_time: Option<OsString>,
+    /// Directory for temporary copies of the database [env: `E2D_SCRATCH_DIR`, default: the data directory, or `TMPDIR`]
+    #[arg(long, value_name = "DIR", global = true, help_heading = "Backup options")]
+    scratch_dir: Option<OsString>,
     /// Directory of the etcd and etcdutl binaries [env: `E2D_ETCD_BIN_DIR`, default: `PATH`]
     #[arg(long, value_name = "DIR", global = true, help_heading = "Backup options")]
     etcd_bin_dir: Option<OsString>,
@@ -116,6 +123,7 @@ impl StoreArgs {
             ("snapshot-encryption", &self.snapshot_encryption),
             ("snapshot-keep", &self.snapshot_keep),
             ("snapshot-retention-time", &self.snapshot_retention_time),
+            ("scratch-dir", &self.scratch_dir),
             ("etcd-bin-dir", &self.etcd_bin_dir),
             ("etcd-user", &self.etcd_user),
             ("etcd-password-file", &self.etcd_password_file),
@@ -253,11 +261,14 @@ impl SnapshotArgs {
                         _ => Revision(0),
                     };
                     let drill_revision = drill.then_some(replay_until);
-                    verify::verify(&catalog, snapshot, &site, drill_revision, self.output).await
+                    let job = if *drill { Job::Drill } else { Job::Snapshot };
+                    let verification = Box::pin(verify::verify(&catalog, snapshot, &site, drill_revision, self.output));
+                    beside_local_etcd(job, &site, verification).await
                 }
                 SnapshotVerb::Export(ExportArgs { archive, to, flags, history, .. }) => {
                     let catalog = Box::pin(flags.point.selector(archive).open(&site, *history)).await?;
-                    Box::pin(export::export(self, &site, &catalog, archive, flags, to)).await
+                    let export = Box::pin(export::export(self, &site, &catalog, archive, flags, to));
+                    beside_local_etcd(Job::Snapshot, &site, export).await
                 }
                 SnapshotVerb::Import(ImportArgs { source, old_ca_key, .. }) => {
                     import::import(&site, source.as_deref(), old_ca_key.as_deref(), self.output).await
@@ -292,10 +303,9 @@ pub(super) fn until_interrupted<T>(command: impl Future<Output = Result<T, Failu
     })
 }
 
-/// Returns the directory for temporary databases: the node's state directory if it exists, otherwise the system's
+/// Returns the directory for temporary databases: the daemon's if it exists, otherwise `--scratch-dir`, or the system's
 /// temporary directory.
 pub(super) fn scratch_dir(site: &SiteConfig) -> Utf8PathBuf {
-    let state_dir = e2d_etcd::datadir::state_dir(&site.data_dir);
     let temporary = || Utf8PathBuf::from_path_buf(std::env::temp_dir()).unwrap_or_else(|_| "/tmp".into());
-    if state_dir.is_dir() { state_dir } else { temporary() }
+    scratch::existing(site).or_else(|| site.scratch_dir.clone()).unwrap_or_else(temporary)
 }

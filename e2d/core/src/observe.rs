@@ -100,7 +100,7 @@ pub struct World {
     pub recall: SavedClusterState,
     /// The contents of the data directory; `None` until it has been inspected.
     pub data: Option<DataDir>,
-    /// The free space on the data directory's file system; `None` while unknown.
+    /// The free space on the file system on which a drill works; `None` while unknown.
     pub free_bytes: Option<u64>,
     pub etcd: Etcd,
     /// The last successful poll of the backup store.

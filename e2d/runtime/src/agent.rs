@@ -24,6 +24,7 @@ use crate::engine::replica::Replicator;
 use crate::engine::{Engine, allocator};
 use crate::status::http::{self, Endpoints, ServerState};
 use crate::status::proof::Proof;
+use crate::status::space::Disks;
 use crate::store;
 use crate::store::agent_store::DATA_DIR_MARKER;
 use driver::Driver;
@@ -122,6 +123,7 @@ impl Context {
                 .reason(Code::StorePathInvalid)
         };
         let state_dir = datadir::state_dir(&camino::absolute_utf8(&site.data_dir).map_err(bad_path)?);
+        crate::supervisor::prepare_scratch_dir(site)?;
         let store = store::open_for_agent(site, &state_dir).map_err(bad_path)?;
 
         let bad_key = |error: store::KeysError| {
@@ -134,7 +136,7 @@ impl Context {
         let standing = watch::Sender::default();
         let primary = KeyedStore { store: writer::fence(store.clone(), standing.subscribe()), keys };
 
-        let open_replica = |settings| Replicator::open(settings, primary.clone(), &config.snapshots, state_dir.clone());
+        let open_replica = |settings| Replicator::open(settings, primary.clone(), &config.snapshots, site, &state_dir);
         let replica = config.replica.as_ref().map(open_replica).transpose().map_err(bad_key)?;
         let engine = Engine::new(primary, replica, site.clone(), config.snapshots, state_dir);
 
@@ -157,8 +159,12 @@ impl Context {
 async fn listen(context: &Context, service: AdminService) -> Result<(), Failure> {
     let config = &context.config;
     let last_move = http::peer_moves::follow(service.picture.clone());
+
+    let disks = Arc::new(Disks::of_agent(config));
+    tokio::spawn(disks.clone().watch(service.picture.clone(), context.engine.degraded.clone()));
+
     let listeners = [
-        (config.metrics_addr, Endpoints::Agent, "--metrics-addr"),
+        (config.metrics_addr, Endpoints::Agent { disks }, "--metrics-addr"),
         (config.probe_addr, Endpoints::Probes { last_move }, "--probe-addr"),
     ];
     for (address, endpoints, flag) in listeners {

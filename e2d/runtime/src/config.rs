@@ -102,6 +102,8 @@ pub struct SiteConfig {
     pub data_dir: Utf8PathBuf,
     /// The block device that must hold `data_dir`, or a marker file that exists only while that disk is mounted.
     pub data_disk: Option<Utf8PathBuf>,
+    /// The directory for temporary copies of the database; `None` means the data directory.
+    pub scratch_dir: Option<Utf8PathBuf>,
     /// The backup store.
     pub store: Location,
     /// The past time at which a command reads the backup store.

@@ -22,8 +22,10 @@ mod prune;
 pub(crate) mod replica;
 pub mod restore;
 pub(crate) mod restore_from;
+pub mod scratch;
 pub(crate) mod snapshot;
 pub(crate) mod store_risks;
+pub mod yielding;
 
 use crate::config::{Schedule, SiteConfig};
 use crate::status::degraded::Degraded;
@@ -79,8 +81,9 @@ pub(crate) struct Engine {
     pub(crate) replica: Option<Arc<Replicator>>,
     pub(crate) site: SiteConfig,
     snapshots: Schedule,
-    /// Holds the temporary copies of the database.
     pub(crate) state_dir: Utf8PathBuf,
+    /// Holds the temporary copies of the database.
+    pub(crate) scratch_dir: Utf8PathBuf,
     pub(crate) degraded: Arc<Degraded>,
     /// The origin of [`Self::now`].
     pub(crate) started: Instant,
@@ -103,6 +106,7 @@ impl Engine {
         Arc::new(Self {
             auditor: Arc::new(Auditor::new(store.clone(), keys.clone())),
             checksums: LiveChecksums::default(),
+            scratch_dir: scratch::of_daemon(&site, &state_dir),
             store,
             keys,
             replica,

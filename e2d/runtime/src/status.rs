@@ -24,6 +24,7 @@ pub mod offline;
 pub mod proof;
 pub(crate) mod redact;
 pub mod render;
+pub(crate) mod space;
 pub(crate) mod stall;
 pub mod text;
 mod waits;

@@ -21,6 +21,7 @@ mod reconcile;
 mod renewal;
 mod signals;
 
+pub(crate) use context::prepare_scratch_dir;
 pub use context::prepare_state_dir;
 
 use crate::admin;
@@ -237,9 +238,11 @@ async fn listen(context: &Context, service: admin::AdminService) -> Result<Vec<J
 
     let metrics = http::listen(network.metrics()).await.map_err(|error| listen_failed(error, "--metrics-addr"))?;
     let tls = acceptor(false)?.filter(|_| network.metrics_transport() == MetricsTransport::MutualTls);
-    let endpoints = http::Endpoints::All { data_dir: context.config.site.data_dir.clone() };
+    let disks = Arc::new(crate::status::space::Disks::of_node(&context.config));
+    let endpoints = http::Endpoints::All { data_dir: context.config.site.data_dir.clone(), disks: disks.clone() };
     let published = http::ServerState { published: service.picture.clone(), endpoints };
     let mut listeners = vec![tokio::spawn(socket), tokio::spawn(http::serve(metrics, tls, published))];
+    listeners.push(tokio::spawn(disks.watch(service.picture.clone(), context.degraded.clone())));
 
     if let Some(address) = network.probe() {
         let probes = http::listen(address).await.map_err(|error| listen_failed(error, "--probe-addr"))?;

@@ -9,15 +9,17 @@ use crate::rpc;
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_backup::snapshot::{DrillResult, StoredSnapshot};
 use e2d_core::base::id::Revision;
-use e2d_core::plan::drill::required_disk_bytes;
-use e2d_etcd::client::{Client, Kind, MemberAddress};
+use e2d_core::plan::drill::disk_bytes;
+use e2d_etcd::client::Kind;
+use e2d_etcd::durable;
 use e2d_etcd::programs::{FindError, Programs};
-use e2d_etcd::{durable, socket};
 use e2d_runtime::config::SiteConfig;
 use e2d_runtime::engine::restore::Backup;
 use e2d_runtime::engine::restore::drill::{ClusterHash, DrillDir, DrillError, Original, drill};
+use e2d_runtime::engine::scratch;
 use e2d_runtime::store::agent_store;
 use e2d_support::error::chain;
+use indicatif::BinaryBytes;
 use serde::Serialize;
 use std::io;
 use std::num::NonZeroU64;
@@ -37,9 +39,9 @@ pub(super) struct DrillReport {
 enum CommandError {
     #[error("cannot find usable etcd and etcdutl binaries")]
     Binaries(#[from] FindError),
-    #[error("cannot prepare a directory for the restore drill")]
-    Directory(#[from] io::Error),
-    #[error("{directory} has {free_bytes} bytes free, but the restore drill needs {needed_bytes}")]
+    #[error("cannot prepare a directory for the restore drill in {0}")]
+    Directory(Utf8PathBuf, #[source] io::Error),
+    #[error("{directory} has {} free, but the restore drill needs {}", BinaryBytes(*free_bytes), BinaryBytes(*needed_bytes))]
     NoSpace { directory: Utf8PathBuf, free_bytes: u64, needed_bytes: u64 },
     #[error("the restore drill of snapshot {0} did not finish")]
     Drill(String, #[source] DrillError),
@@ -63,27 +65,30 @@ pub(super) async fn restore(
     let Programs { etcd, restore } = installed.map_err(|error| tool_unavailable(error.into()))?;
     let binaries = restore.map_err(|error| tool_unavailable(error.into()))?;
 
-    let state_dir = e2d_etcd::datadir::state_dir(&site.data_dir);
     // If the hash is unavailable, the drill runs without the comparison, and the report says why.
     let expected = if agent_store::is_data_dir(&site.data_dir) {
         agent_hash(catalog, site, snapshot, revision, etcd.version.to_string()).await
     } else {
-        expected_hash(site, &state_dir, snapshot, revision).await
+        expected_hash(site, snapshot, revision).await
     };
     let database = rpc::try_status(&site.socket()).await.ok().and_then(|status| status.database);
     let quota_bytes = database.and_then(|database| NonZeroU64::new(database.quota_bytes));
     let original = Original { hash: expected.as_ref().ok(), quota_bytes };
 
-    let hint = "check free space and permissions in the node's data directory, or else in TMPDIR";
+    let hint = "check the free space and permissions of that directory, or set --scratch-dir to another";
     let failed = |error: CommandError| Failure::failed_with_hint(error, hint).reason(Code::DrillAborted);
-    // Work in the node's state directory, or else in a temporary one that is removed when this function returns.
-    let temporary =
-        if state_dir.is_dir() { None } else { Some(tempfile::tempdir().map_err(|error| failed(error.into()))?) };
-    let temporary = temporary.as_ref().and_then(|directory| Utf8Path::from_path(directory.path()));
-    let work_dir = camino::absolute_utf8(temporary.unwrap_or(&state_dir)).map_err(|error| failed(error.into()))?;
+    let scratch_dir = super::scratch_dir(site);
+    let unusable = |error| failed(CommandError::Directory(scratch_dir.clone(), error));
 
-    let free_bytes = durable::free_bytes(&work_dir).map_err(|error| failed(error.into()))?;
-    let needed_bytes = required_disk_bytes(snapshot.manifest.plain.size_bytes);
+    // Work in the daemon's directory, or else in a temporary one that is removed when this function returns.
+    let has_daemon = scratch::existing(site).is_some();
+    let temporary = if has_daemon { None } else { Some(tempfile::tempdir_in(&scratch_dir).map_err(unusable)?) };
+    let temporary = temporary.as_ref().and_then(|directory| Utf8Path::from_path(directory.path()));
+    let work_dir = camino::absolute_utf8(temporary.unwrap_or(&scratch_dir)).map_err(unusable)?;
+
+    let free_bytes = durable::free_bytes(&work_dir).map_err(unusable)?;
+    let etcd_minor = etcd.version.to_string().split('.').nth(1).and_then(|minor| minor.parse().ok());
+    let needed_bytes = disk_bytes(snapshot.manifest.plain.size_bytes, etcd_minor);
     if free_bytes < needed_bytes {
         let error = CommandError::NoSpace { directory: work_dir, free_bytes, needed_bytes };
         return Err(Failure::failed_with_hint(error, hint).reason(CoreCode::InsufficientDiskSpace));
@@ -128,14 +133,10 @@ async fn agent_hash(
 /// Returns the local etcd's keyspace hash at `revision`, or why it is unavailable.
 async fn expected_hash(
     site: &SiteConfig,
-    state_dir: &Utf8Path,
     snapshot: &StoredSnapshot,
     revision: Revision,
 ) -> Result<ClusterHash, String> {
-    let client = Client::new(MemberAddress::Unix(state_dir.join(socket::CLIENT)), None, None).await;
-    let client = client.map_err(|error| chain(&error))?;
-    let client = client.with_session(e2d_runtime::node::auth::password_session(&site.etcd_auth)).await;
-    let client = client.map_err(|error| chain(&error))?;
+    let client = super::local_etcd::client(site).await.map_err(|error| chain(&error))?;
     match client.status().await {
         Err(error) if error.kind == Kind::AuthRequired => Err(format!("{error}; check --etcd-password-file")),
         Err(_) => Err("no local etcd is running".to_owned()),

@@ -47,8 +47,7 @@ pub(super) async fn verify(
                 "fix the access to the backup store, and retry"
             }
             _ => {
-                "verification needs free disk space for one copy of the database, in the node's data directory or else \
-                 in TMPDIR"
+                "verification needs free disk space for up to one copy of the database; free some, or set --scratch-dir"
             }
         };
         Failure::with_hint(exit, VerifyError::Check(short_id(snapshot), error), hint)

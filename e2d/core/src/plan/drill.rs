@@ -24,6 +24,8 @@ const MIN_UPTIME: Duration = Duration::from_mins(5);
 const RETRY_INTERVAL: Duration = Duration::from_hours(1);
 /// The disk space to leave for the serving etcd.
 const RESERVE_BYTES: u64 = 1 << 30;
+/// The same beside a small database: two WAL files of 64 MB for each etcd.
+const MIN_RESERVE_BYTES: u64 = 256 << 20;
 
 /// Starts a restore drill of the newest verified snapshot if one is due, all members serve, and there is enough disk
 /// space.
@@ -56,7 +58,7 @@ pub fn consider(world: &World) -> Verdict {
     }
 
     let Some(free_bytes) = world.free_bytes else { return Verdict::Idle };
-    let needed_bytes = required_disk_bytes(newest.size_bytes);
+    let needed_bytes = disk_bytes(newest.size_bytes, newest.etcd_minor);
     if free_bytes < needed_bytes {
         return Verdict::Wait(Reason::NoRoomToRestore { needed_bytes, free_bytes });
     }
@@ -64,7 +66,21 @@ pub fn consider(world: &World) -> Verdict {
     Verdict::Act(Action::Drill { archive: newest.id })
 }
 
-/// Returns the free disk space that a drill needs: the database and its deltas, or three copies with etcd 3.4.
+/// Returns the free disk space that a drill with etcd 3.`etcd_minor` needs.
+///
+/// That is one copy of the database, a quarter more for its deltas, and a margin for the WALs of both etcd processes.
+#[must_use]
+pub fn disk_bytes(database_bytes: u64, etcd_minor: Option<u16>) -> u64 {
+    let restores_in_place = etcd_minor.is_some_and(|minor| minor >= 5);
+    if !restores_in_place {
+        return required_disk_bytes(database_bytes);
+    }
+
+    let margin_bytes = database_bytes.clamp(MIN_RESERVE_BYTES, RESERVE_BYTES);
+    database_bytes.saturating_add(database_bytes / 4).saturating_add(margin_bytes)
+}
+
+/// Returns the free disk space that is enough for a drill with any etcd. The tools of etcd 3.4 make three copies.
 #[must_use]
 pub fn required_disk_bytes(database_bytes: u64) -> u64 {
     database_bytes.saturating_mul(2).saturating_add(database_bytes.max(RESERVE_BYTES))

@@ -6,6 +6,7 @@
 use crate::agent::source::{Connection, SourceError};
 use crate::engine::Engine;
 use crate::engine::live_checksums::scan_checksum;
+use crate::engine::yielding::Job;
 use e2d_agent::Checkpoint;
 use e2d_agent::continuity::{Discontinuity, Finding, Opinion, judge_difference};
 use e2d_backup::bolt::BoltError;
@@ -47,6 +48,8 @@ impl Stop {
 }
 
 /// Compares etcd with the last backup of an epoch, whose newest snapshot is `base`.
+///
+/// The next delta waits for this, so it does not yield to etcd's clients.
 pub(super) async fn compare_last_backup(
     engine: &Engine,
     connection: &Connection,
@@ -74,14 +77,16 @@ pub(super) async fn compare_reported(
     connection: &Connection,
     reported: Checkpoint,
 ) -> Result<Finding, ProofError> {
-    Box::pin(judge(engine, connection, reported)).await.or_else(Stop::into_finding)
+    let judged = Box::pin(judge(engine, connection, reported));
+    Job::Proof.run(Some(connection.client().clone()), judged).await.or_else(Stop::into_finding)
 }
 
 /// Starts the running checksum at etcd's current revision, so that a standby can compare the writer's later backups.
 pub(super) async fn track_from_now(engine: &Engine, connection: &Connection) {
     if let Ok(revision) = connection.revision().await {
         // The next comparison meets the same error, and reports it.
-        let _ = Box::pin(checksum_at(engine, connection, revision)).await;
+        let scan = Box::pin(checksum_at(engine, connection, revision));
+        let _ = Job::Proof.run(Some(connection.client().clone()), scan).await;
     }
 }
 
@@ -131,7 +136,7 @@ async fn checksum_of_other(other: Option<Client>, revision: Revision) -> Option<
 ///
 /// The result is at `target`, or at the revision of `base` if that is later.
 async fn rebuild(engine: &Engine, base: &ListedSnapshot, target: Revision) -> Result<Checkpoint, Stop> {
-    let Engine { store, keys, state_dir: scratch, .. } = engine;
+    let Engine { store, keys, scratch_dir: scratch, .. } = engine;
     let file = Box::pin(snapshot::fetch_unnamed(&**store, keys, &base.archive, scratch)).await?;
     let database = (file.try_clone().map_err(HistoryError::from)?, scratch.as_path());
     let revision = Box::pin(delta::replay_with_low_memory(store, keys, base.stream(), database, target)).await?;

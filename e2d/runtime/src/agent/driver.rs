@@ -172,7 +172,7 @@ impl Driver {
         self.housekeeping_due = now + HOUSEKEEPING_INTERVAL;
 
         notify_systemd(NotifyState::Watchdog);
-        self.agent.world.free_bytes = e2d_etcd::durable::free_bytes(&self.context.engine.state_dir).ok();
+        self.agent.world.free_bytes = e2d_etcd::durable::free_bytes(&self.context.engine.scratch_dir).ok();
         self.certificates = source::certificates(&self.context.config.source);
         self.key_problem = self.key_files.check();
     }

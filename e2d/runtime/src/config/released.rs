@@ -143,6 +143,7 @@ impl Config {
         let site = SiteConfig {
             data_dir: site.data_dir,
             data_disk: site.data_disk,
+            scratch_dir: None,
             store: Location::of_released(site.store),
             as_of: None,
             aws: site.aws,
@@ -163,6 +164,9 @@ impl SiteConfig {
     pub fn into_released(self) -> Result<Site, InvalidConfigError> {
         if let Some(limit) = self.upload_limit {
             return Err(inexpressible(&keys::SNAPSHOT_UPLOAD_LIMIT.decl, &limit.to_string()));
+        }
+        if let Some(dir) = &self.scratch_dir {
+            return Err(inexpressible(&keys::SCRATCH_DIR.decl, dir.as_str()));
         }
         let url = self.store.to_string();
 
@@ -210,8 +214,13 @@ mod tests {
 
     #[test]
     fn later_settings_are_refused_and_not_dropped() {
-        for flag in [("snapshot-url", "az://backups/"), ("snapshot-lifecycle", "off"), ("snapshot-upload-limit", "1MB")]
-        {
+        let later = [
+            ("snapshot-url", "az://backups/"),
+            ("snapshot-lifecycle", "off"),
+            ("snapshot-upload-limit", "1MB"),
+            ("scratch-dir", "/mnt"),
+        ];
+        for flag in later {
             let store = [("snapshot-url", "s3://bucket/")].into_iter().filter(|(name, _)| *name != flag.0);
             let flags: Vec<_> = store.chain([flag]).collect();
 

@@ -7,6 +7,7 @@ mod ec2;
 mod host;
 mod restorable;
 mod secondary;
+mod space;
 mod store;
 mod survival;
 
@@ -82,6 +83,7 @@ pub async fn run(config: &RunConfig, status: &Result<StatusReply, AdminCallError
     host::etcd(&mut checks, config).await;
     let certificates = host::keys(&mut checks, config);
     host::fsync(&mut checks, &config.site.data_dir);
+    space::of_node(&mut checks, config, status.as_ref().ok());
     Box::pin(store::run(&mut checks, &config.site, config.snapshots.lifecycle)).await;
     if agent_store::is_store_of(&config.site).await {
         checks.fail("store owner", AGENT_STORE, AGENT_STORE_HINT);

@@ -1,5 +1,6 @@
 //! Runs a scheduled restore drill, and records the result in the backup store.
 
+use super::yielding::Job;
 use super::{Engine, Etcd};
 use crate::code::Code;
 use crate::engine::restore::Backup;
@@ -32,7 +33,10 @@ impl Engine {
         snapshot: SnapshotId,
         world: &World,
     ) -> Result<Drilled, String> {
-        match tokio::time::timeout(TIMEOUT, Box::pin(self.try_drill(cluster, binaries, snapshot, world))).await {
+        let drill = Box::pin(self.try_drill(cluster, binaries, snapshot, world));
+        let drill = self.watch_drill(Job::Drill.run(cluster.client().await.ok(), drill));
+
+        match tokio::time::timeout(TIMEOUT, drill).await {
             Ok(drilled) => drilled.map_err(|error| chain(&*error)),
             Err(_) => Err(format!("timed out after {} hours", TIMEOUT.as_secs() / 3600)),
         }
@@ -77,7 +81,7 @@ impl Engine {
         } else {
             ClusterHash::fetch(&client, revision).await?
         };
-        let dir = DrillDir::new(&self.state_dir)?;
+        let dir = DrillDir::new(&self.scratch_dir)?;
 
         let quota_bytes = world.space().and_then(|space| NonZeroU64::new(space.quota_bytes));
         let original = Original { hash: Some(&cluster_hash), quota_bytes };

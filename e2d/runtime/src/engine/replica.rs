@@ -6,11 +6,11 @@
 mod lag;
 
 use crate::code::Code;
-use crate::config::{Replica, Schedule};
+use crate::config::{Replica, Schedule, SiteConfig};
 use crate::proto;
 use crate::status::degraded::Degraded;
 use crate::store::{self, KeysError};
-use camino::Utf8PathBuf;
+use camino::Utf8Path;
 use e2d_backup::replica::{Copier, DeltaCopier, KeyedStore, Plan, Reach, ReplicaError, Route};
 use e2d_backup::store::StoreError;
 use e2d_core::base::id::{Epoch, NodeId, Revision};
@@ -84,9 +84,11 @@ impl Replicator {
         settings: &Replica,
         source: KeyedStore,
         snapshots: &Schedule,
-        scratch: Utf8PathBuf,
+        site: &SiteConfig,
+        state_dir: &Utf8Path,
     ) -> Result<Arc<Self>, KeysError> {
-        let replica = store::open_replica(&settings.access, &scratch)?;
+        let replica = store::open_replica(&settings.access, state_dir)?;
+        let scratch = super::scratch::of_daemon(site, state_dir);
         let route = Route::new(source, replica, settings.keep.clone(), scratch);
 
         let backup_interval =

@@ -43,9 +43,13 @@ pub enum Purpose {
     Member,
     /// An etcd without a supervisor.
     Standalone,
-    /// A drill, which repairs as for `Standalone`, but may need history to compare hashes. It ignores the packs, to
-    /// prove that each delta's own object is intact.
-    Drill(Compaction),
+    /// A drill, which ignores the packs, to prove that each delta's own object is intact.
+    Drill {
+        /// As for `Standalone`, but the drill may need history to compare hashes.
+        compaction: Compaction,
+        /// A database of up to this size needs no compaction, and so no second copy.
+        fitting_bytes: u64,
+    },
 }
 
 /// Why a restore created no data directory. Existing data is unchanged.
@@ -134,21 +138,22 @@ impl Backup<'_> {
                 return Ok(delta::replay_using_reserve(store, keys, stream, target, revision, read_bytes).await?);
             }
             Purpose::Standalone => Packs::Use,
-            Purpose::Drill(_) => Packs::Ignore,
+            Purpose::Drill { .. } => Packs::Ignore,
         };
         Ok(delta::replay_into(store, keys, stream, target, revision, packs, read_bytes).await?)
     }
 
     async fn repair(&self, database: &Utf8Path) -> Result<(), RestoreError> {
-        let compaction = match self.purpose {
+        let snapshot_bytes = self.snapshot.manifest.plain.size_bytes;
+        let (compaction, fitting_bytes) = match self.purpose {
             Purpose::Member => return Ok(()),
-            Purpose::Standalone => Compaction::Full,
-            Purpose::Drill(compaction) => compaction,
+            Purpose::Standalone => (Compaction::Full, snapshot_bytes),
+            Purpose::Drill { compaction, fitting_bytes } => (compaction, fitting_bytes.max(snapshot_bytes)),
         };
 
         let path = database.to_owned();
-        let snapshot_bytes = self.snapshot.manifest.plain.size_bytes;
-        let repair = move || snapshot::repair(&path, snapshot_bytes, compaction).map(drop).map_err(to_io);
+        let repair =
+            e2d_pace::inherit(move || snapshot::repair(&path, fitting_bytes, compaction).map(drop).map_err(to_io));
         let repaired = tokio::task::spawn_blocking(repair).await.unwrap_or_else(|lost| Err(lost.into()));
         repaired.map_err(|source| RestoreError::Io { path: database.to_owned(), source })
     }

@@ -1,5 +1,6 @@
 //! Takes snapshots, uploads them, and verifies them by reading them back.
 
+use super::yielding::Job;
 use super::{Engine, Etcd, allocator};
 use crate::admin::request::SnapshotReceipt;
 use e2d_backup::catalogue::{self, DamagedSnapshot, ListedSnapshot};
@@ -33,10 +34,17 @@ impl Engine {
     ///
     /// Fails without uploading while a new snapshot would probably fail as the last ones did. Uploads are then limited
     /// to one per snapshot interval.
-    pub(crate) async fn snapshot(&self, etcd: &impl Etcd, world: &World) -> Result<SnapshotReceipt, String> {
+    pub(crate) async fn snapshot<E: Etcd>(&self, etcd: &E, world: &World) -> Result<SnapshotReceipt, String> {
+        let client = etcd.client().await.map_err(|error| chain(&error))?;
+        let snapshot = Job::Snapshot.run(Some(client.clone()), Box::pin(self.take_snapshot(&client, world)));
+
+        // An agent also counts the attempts that were cancelled.
+        if E::IS_FOREIGN { snapshot.await } else { self.watch_snapshot(snapshot).await }
+    }
+
+    async fn take_snapshot(&self, client: &Client, world: &World) -> Result<SnapshotReceipt, String> {
         let store = &self.store;
         let (membership, node) = world.state.place.zip(world.node()).ok_or("this node is not a cluster member")?;
-        let client = etcd.client().await.map_err(|error| chain(&error))?;
 
         // An earlier attempt may have left an unverified snapshot. If it is intact and current, no new one is needed.
         let (unverified, damaged) = find_unverified(&**store, &self.keys, &membership).await?;
@@ -83,9 +91,9 @@ impl Engine {
             created_at: jiff::Timestamp::now(),
         };
         let keys = &self.keys;
-        let snapshot = write(&**store, keys, &client, &metadata, status.database_bytes).await?;
+        let snapshot = write(&**store, keys, client, &metadata, status.database_bytes).await?;
 
-        let scratch = &self.state_dir;
+        let scratch = &self.scratch_dir;
         let nonce = Nonce(rand::random());
         let check = snapshot::check_written(&**store, keys, &snapshot, scratch, node, nonce, jiff::Timestamp::now());
         let receipt = await_check(&**store, &snapshot, Box::pin(check)).await.map_err(|error| error.to_string())?;
@@ -123,7 +131,8 @@ impl Engine {
         node: NodeId,
     ) -> Result<SnapshotReceipt, VerifyError> {
         let nonce = Nonce(rand::random());
-        let check = snapshot::check(store, &self.keys, snapshot, &self.state_dir, node, nonce, jiff::Timestamp::now());
+        let check =
+            snapshot::check(store, &self.keys, snapshot, &self.scratch_dir, node, nonce, jiff::Timestamp::now());
         await_check(store, snapshot, Box::pin(check)).await
     }
 }
@@ -219,7 +228,8 @@ pub(crate) async fn write(
 ) -> Result<StoredSnapshot, String> {
     let snapshot = client.with_timeout(CHUNK_TIMEOUT).snapshot().await.map_err(|error| chain(&error))?;
     let (sink, source) = tokio::io::duplex(PIPE_BYTES);
-    write_from(store, keys, statement, source, size_bytes, tokio::spawn(pump(snapshot, sink, store.patience(0)))).await
+    let etcd_reader = tokio::spawn(e2d_pace::inherit_async(pump(snapshot, sink, store.patience(0))));
+    write_from(store, keys, statement, source, size_bytes, etcd_reader).await
 }
 
 /// Uploads a snapshot from the pipe `source`, while the task `etcd_reader` copies etcd's snapshot stream into that
@@ -281,6 +291,7 @@ async fn pump(mut snapshot: Snapshot, mut sink: DuplexStream, chunk_timeout: Dur
         if !write_chunk(&mut sink, &chunk.bytes, chunk_timeout).await? {
             return Ok(());
         }
+        e2d_pace::spend(chunk.bytes.len()).await;
     }
     sink.shutdown().await.map_err(|error| error.to_string())
 }

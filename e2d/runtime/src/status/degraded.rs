@@ -8,7 +8,7 @@ use std::fmt::Display;
 use std::sync::{Mutex, PoisonError};
 
 /// Returns the reason codes of all conditions, which are the labels of `e2d_degraded`.
-pub(crate) fn reasons() -> [String; 17] {
+pub(crate) fn reasons() -> [String; 20] {
     [
         Code::EtcdCrashLoop.to_string(),
         Code::PeerCertificateRejected.to_string(),
@@ -27,6 +27,9 @@ pub(crate) fn reasons() -> [String; 17] {
         Code::BackupSettingsDiffer.to_string(),
         Code::StoreImmutable.to_string(),
         Code::StoreCredentialsExpiring.to_string(),
+        e2d_agent::Code::SnapshotOverdue.to_string(),
+        Code::DrillOverdue.to_string(),
+        CoreCode::InsufficientDiskSpace.to_string(),
     ]
 }
 
@@ -52,6 +55,12 @@ impl Degraded {
         *before = messages;
     }
 
+    /// Sets a condition until the result is dropped.
+    pub(crate) fn hold(&self, code: String, message: String) -> Held<'_> {
+        self.set(&code, [message]);
+        Held { degraded: self, code }
+    }
+
     pub(crate) fn messages(&self, code: impl Display) -> Vec<String> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner).get(&code.to_string()).cloned().unwrap_or_default()
     }
@@ -61,6 +70,17 @@ impl Degraded {
             self.messages(reason.clone()).into_iter().map(move |message| Condition { reason: reason.clone(), message })
         };
         reasons().into_iter().flat_map(of).collect()
+    }
+}
+
+pub(crate) struct Held<'a> {
+    degraded: &'a Degraded,
+    code: String,
+}
+
+impl Drop for Held<'_> {
+    fn drop(&mut self) {
+        self.degraded.set(&self.code, None);
     }
 }
 

@@ -75,8 +75,9 @@ pub(crate) fn problems(reply: &StatusReply, now: Timestamp) -> Vec<Health> {
     let has_lease_failed = reply.degraded.iter().any(|condition| has_code(condition, &[Agent::WriterLeaseFailed]));
     let is_consequence = |problem: &Health| has_lease_failed && problem.reason == Run::ReplicaFailed.to_string();
 
-    // Settings differ during any rolling change, so callers may tolerate that problem. It must not hide another.
-    let settings_differ = Run::BackupSettingsDiffer.to_string();
+    // Settings differ during any rolling change, and a larger disk takes one. Callers may tolerate those problems, so
+    // they must not hide another.
+    let tolerable = [Run::BackupSettingsDiffer.to_string(), Core::InsufficientDiskSpace.to_string()];
 
     // A node's backups wait for many causes, which say more than the wait does.
     let waits = [Agent::BackupPending.to_string(), Code::CopyCheckPending.to_string()];
@@ -84,7 +85,7 @@ pub(crate) fn problems(reply: &StatusReply, now: Timestamp) -> Vec<Health> {
 
     problems.sort_by_key(|problem| {
         let is_symptom = is_consequence(problem) || is_backup_wait(problem);
-        (problem.state != UNAVAILABLE, problem.reason == settings_differ, is_symptom)
+        (problem.state != UNAVAILABLE, tolerable.contains(&problem.reason), is_symptom)
     });
     problems
 }

@@ -5,6 +5,7 @@
 
 pub(crate) mod peer_moves;
 
+use super::space::Disks;
 use crate::proto::conventions::DaemonStatus as _;
 use crate::status::health::MAX_AGE;
 use crate::status::metrics::{self, PublishedState};
@@ -62,9 +63,9 @@ pub(crate) enum Endpoints {
     /// Only `/healthz` and `/readyz`, whose replies are constant text, and the time since a peer moved.
     Probes { last_move: peer_moves::LastMove },
     /// Also an agent's metrics.
-    Agent,
+    Agent { disks: Arc<Disks> },
     /// Also the metrics, including those of the etcd in this data directory.
-    All { data_dir: Utf8PathBuf },
+    All { data_dir: Utf8PathBuf, disks: Arc<Disks> },
 }
 
 /// The data sources of the HTTP endpoints.
@@ -123,13 +124,13 @@ async fn serve_connection(stream: impl AsyncRead + AsyncWrite + Unpin, state: Se
         let current = current.borrow().clone();
         async move {
             let (method, path) = (request.method(), request.uri().path());
-            let data_dir = match endpoints {
+            let (data_dir, disks) = match endpoints {
                 Endpoints::Probes { last_move } => {
                     let stable_for = last_move.borrow().map(|moved_at| moved_at.elapsed());
                     return Ok(respond_to_probe(method, path, &current, stable_for));
                 }
-                Endpoints::Agent => return Ok(respond(method, path, &current, None)),
-                Endpoints::All { data_dir } => data_dir,
+                Endpoints::Agent { disks } => return Ok(respond(method, path, &current, disks, None)),
+                Endpoints::All { data_dir, disks } => (data_dir, disks),
             };
 
             let etcd_metrics = match path {
@@ -138,7 +139,7 @@ async fn serve_connection(stream: impl AsyncRead + AsyncWrite + Unpin, state: Se
                 }
                 _ => None,
             };
-            Ok::<_, Infallible>(respond(method, path, &current, etcd_metrics))
+            Ok::<_, Infallible>(respond(method, path, &current, disks, etcd_metrics))
         }
     });
     let mut http = hyper::server::conn::http1::Builder::new();
@@ -160,7 +161,7 @@ fn respond_to_probe(
     stable_for: Option<Duration>,
 ) -> Response<Full<Bytes>> {
     if matches!(path, "/healthz" | "/readyz") {
-        return respond(method, path, published, None);
+        return respond(method, path, published, &Disks::default(), None);
     }
     if let Some(stable_for) = stable_for.filter(|_| path == PEERS_STABLE_PATH && is_read_only(method)) {
         return Response::new(Full::new(Bytes::from(format!("{}\n", stable_for.as_secs()))));
@@ -172,7 +173,7 @@ fn respond_to_probe(
 }
 
 /// Builds the response to one request. The caller passes etcd's own metrics if those were requested. Does no I/O except
-/// reading the clocks.
+/// reading the clocks and the free disk space.
 ///
 /// `/healthz` passes if the reconcile loop has published its state recently. `/readyz` also needs etcd to serve
 /// clients.
@@ -180,6 +181,7 @@ fn respond(
     method: &Method,
     path: &str,
     published: &PublishedState,
+    disks: &Disks,
     etcd_metrics: Option<Result<String, ScrapeError>>,
 ) -> Response<Full<Bytes>> {
     const TEXT: &str = "text/plain; charset=utf-8";
@@ -207,7 +209,10 @@ fn respond(
         "/healthz" => probe(is_fresh, STALLED),
         "/readyz" if !is_fresh => probe(false, STALLED),
         "/readyz" => probe(metrics::is_ready(published), if is_agent { NO_BACKUP } else { NOT_READY }),
-        "/metrics" => (StatusCode::OK, METRICS, metrics::text(published, jiff::Timestamp::now())),
+        "/metrics" => {
+            let needs = disks.current_needs(&published.status);
+            (StatusCode::OK, METRICS, metrics::text_with_disks(published, &needs, jiff::Timestamp::now()))
+        }
         _ if is_agent => (StatusCode::NOT_FOUND, TEXT, "not found; use /metrics, /healthz or /readyz\n".to_owned()),
         // `etcd_metrics` is set only for the path of etcd's metrics, so `None` means an unknown path.
         _ => match etcd_metrics {
@@ -245,7 +250,9 @@ mod tests {
 
     #[test]
     fn readyz_requires_fresh_state_and_a_serving_etcd() {
-        let code = |path, published: &PublishedState| respond(&Method::GET, path, published, None).status().as_u16();
+        let code = |path, published: &PublishedState| {
+            respond(&Method::GET, path, published, &Disks::default(), None).status().as_u16()
+        };
         let (now, old) = (Duration::ZERO, MAX_AGE + Duration::from_secs(1));
         assert_eq!(code("/readyz", &published_state(true, "open", now)), 200);
         assert_eq!(code("/readyz", &published_state(false, "open", now)), 503);
@@ -268,7 +275,8 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn invalid_and_slow_requests_are_rejected() {
         let (sender, published) = watch::channel(Arc::new(published_state(true, "open", Duration::ZERO)));
-        let state = ServerState { published, endpoints: Endpoints::All { data_dir: "nowhere".into() } };
+        let state =
+            ServerState { published, endpoints: Endpoints::All { data_dir: "nowhere".into(), disks: Arc::default() } };
         let status_line = async |text: &[u8]| {
             let (mut client, server) = tokio::io::duplex(64 * 1024);
             let server = tokio::spawn(serve_connection(server, state.clone()));
@@ -303,7 +311,7 @@ mod tests {
         let server = tokio::spawn(serve(
             listener,
             None,
-            ServerState { published, endpoints: Endpoints::All { data_dir: "nowhere".into() } },
+            ServerState { published, endpoints: Endpoints::All { data_dir: "nowhere".into(), disks: Arc::default() } },
         ));
         let request = async |from: &str| {
             let socket = tokio::net::TcpSocket::new_v4().unwrap();

@@ -8,6 +8,7 @@ mod table;
 
 pub use table::{ALL, Kind, Metric, page};
 
+use super::space::Need;
 use crate::proto::{Restorable, StatusReply};
 use e2d_backup::snapshot::Drill;
 use e2d_core::base::id::{Epoch, MemberId, Revision, SnapshotId};
@@ -117,8 +118,13 @@ pub struct DeltaCoverage {
 /// Encodes the published state as `OpenMetrics` text for Prometheus.
 #[must_use]
 pub fn text(published: &PublishedState, now: Timestamp) -> String {
+    text_with_disks(published, &[], now)
+}
+
+pub(crate) fn text_with_disks(published: &PublishedState, needs: &[Need], now: Timestamp) -> String {
+    let samples = [samples::collect(published, now), samples::disks(needs)].concat();
     let mut registry = Registry::default();
-    registry.register_collector(Box::new(Scrape(samples::collect(published, now))));
+    registry.register_collector(Box::new(Scrape(samples)));
     let mut text = String::new();
     // Writing to a string cannot fail.
     let _ = prometheus_client::encoding::text::encode(&mut text, &registry);

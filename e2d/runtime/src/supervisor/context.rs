@@ -140,6 +140,7 @@ impl Context {
         let policy = policy(&config, store.is_some());
 
         let (state_dir, lock) = prepare_state_dir(&data_dir, store_path.as_deref())?;
+        prepare_scratch_dir(&config.site)?;
         name::save(config.label.as_ref(), &state_dir);
 
         let engine = store.clone().map(|store| {
@@ -241,7 +242,7 @@ fn replicator(
 ) -> Result<Option<Arc<Replicator>>, Failure> {
     let (Some(settings), Some(store)) = (&config.cluster.replica, store) else { return Ok(None) };
     let source = KeyedStore { store: store.clone(), keys: keys.clone() };
-    let opened = Replicator::open(settings, source, &config.snapshots, datadir::state_dir(data_dir));
+    let opened = Replicator::open(settings, source, &config.snapshots, &config.site, &datadir::state_dir(data_dir));
     opened.map(Some).map_err(|error| {
         key_failure(Code::BackupKeyInvalid, error.into(), "check the replica's master keys; nothing was changed")
     })
@@ -423,6 +424,17 @@ fn policy(config: &RunConfig, has_store: bool) -> Policy {
         defrag_gain_bytes: config.etcd.defrag_gain_bytes,
         ..crate::engine::policy(&config.snapshots)
     }
+}
+
+pub(crate) fn prepare_scratch_dir(site: &crate::config::SiteConfig) -> Result<(), Failure> {
+    let Some(configured) = &site.scratch_dir else { return Ok(()) };
+
+    crate::engine::scratch::prepare(configured).map_err(|error| {
+        let error = format!("cannot use --scratch-dir {configured}: {error}");
+        let hint =
+            "mount or create that directory, and let e2d's user write to it; under systemd, add it to ReadWritePaths";
+        permanent_failure(Code::ScratchDirUnusable, error.into(), hint)
+    })
 }
 
 /// Creates and locks e2d's state directory in `data_dir`, and deletes temporary files of the previous process. Returns

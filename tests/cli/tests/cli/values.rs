@@ -89,6 +89,7 @@ const WRONG: &[(&str, &[&str])] = &[
 const ANY_TEXT: &[&str] = &[
     "data-dir",
     "data-disk",
+    "scratch-dir",
     "drain-wait-file",
     "cloud-program",
     "ca-cert",

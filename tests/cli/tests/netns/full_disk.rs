@@ -1,4 +1,4 @@
-//! Snapshot verification when the data disk is full.
+//! Snapshots and drills when their disk is too small.
 
 use crate::machine::{Machine, WAIT_TIMEOUT, log_gate};
 use anyhow::{Context as _, Result, ensure};
@@ -6,7 +6,7 @@ use camino::{Utf8Path, Utf8PathBuf};
 use e2d_testkit::{EtcdVersion, Process, wait_for};
 use e2d_tests_cli::CommandOutput;
 use serde_json::Value;
-use std::io::Write as _;
+use std::io::{Read as _, Write as _};
 
 /// A node whose state directory (`<data-dir>/e2d`) is a small tmpfs in its own mount namespace. Its backup store is on
 /// another file system.
@@ -105,5 +105,77 @@ fn unverified_snapshot_is_verified_before_another_is_taken() -> Result<()> {
     ensure!(again == saved, "{again:#} {saved:#}");
     ensure!(fixture.states()? == ["verified", "verified", "verified"], "{:?}", fixture.list()?);
     Machine::stop(fixture.node)?;
-    fixture.machine.passed(&log_gate().allow("action failed", "the disk is too full to verify a snapshot"))
+
+    let because = "the disk is too full to verify a snapshot";
+    fixture.machine.passed(&log_gate().allow("action failed", because).allow("InsufficientDiskSpace", because))
+}
+
+fn metrics(machine: &Machine) -> Result<String> {
+    let mut stream = machine.namespace().inside(|| std::net::TcpStream::connect("127.0.0.1:7982"))??;
+    stream.write_all(b"GET /metrics HTTP/1.0\r\n\r\n")?;
+
+    let mut response = String::new();
+    stream.read_to_string(&mut response)?;
+    Ok(response)
+}
+
+/// S19 S21: the status, the metrics and `doctor` agree that a drill would not fit, and it runs there once it does.
+#[test]
+fn scratch_disk_that_is_too_small_for_a_drill_is_reported_until_it_grows() -> Result<()> {
+    let machine = Machine::new("scratch-dir", EtcdVersion::DEFAULT)?;
+    let scratch = machine.dir().join("scratch");
+    fs_err::create_dir(&scratch)?;
+    let setup = format!("mount -t tmpfs -o size=100m tmpfs {scratch}");
+    let node = machine.run_with_mounts("small", &setup, &["--scratch-dir", scratch.as_str(), "--drill-interval=1s"])?;
+    let on_node = |command: &[&str]| -> Result<CommandOutput> {
+        let mut nsenter = machine.command("nsenter");
+        Ok(nsenter.args(["--target", &node.pid().to_string(), "--mount"]).args(command).output()?.into())
+    };
+
+    let shortage = format!("of free space in {scratch}/e2d, which has");
+    machine.wait_status("the shortage", |status| {
+        status["health"]["reason"] == "InsufficientDiskSpace" && status["degraded"].to_string().contains(&shortage)
+    })?;
+
+    let metrics = metrics(&machine)?;
+    ensure!(metrics.contains("e2d_disk_needed_bytes{work=\"drill\"} 268"), "{metrics}");
+    ensure!(metrics.contains("e2d_disk_free_bytes{work=\"drill\"} 10"), "{metrics}");
+
+    let e2d = e2d_testkit::Parts::e2d()?;
+    let doctor = on_node(&[
+        e2d.as_str(),
+        "doctor",
+        "--output=json",
+        "--data-dir",
+        machine.data.as_str(),
+        "--scratch-dir",
+        scratch.as_str(),
+    ])?;
+    ensure!(doctor.stdout.contains("set --scratch-dir to another disk"), "{doctor:#?}");
+
+    let grown = on_node(&["mount", "-o", "remount,size=500m", scratch.as_str()])?;
+    ensure!(grown.code == 0, "{grown:#?}");
+    machine.wait_status("a drill to pass", |status| {
+        status["health"]["state"] == "healthy" && status["store"]["drill"]["fault"] == ""
+    })?;
+
+    let private_dir = format!("/proc/{}/root{scratch}/e2d", node.pid());
+    wait_for(WAIT_TIMEOUT, "a drill on the scratch disk", || fs_err::metadata(format!("{private_dir}/drill")))?;
+    ensure!(!machine.data.join("e2d/drill").exists(), "a drill used the data directory");
+
+    Machine::stop(node)?;
+    machine.passed(&log_gate().allow("InsufficientDiskSpace", "the scratch disk is too small at first"))
+}
+
+#[test]
+fn missing_scratch_directory_is_refused() -> Result<()> {
+    let machine = Machine::new("no-scratch-dir", EtcdVersion::DEFAULT)?;
+    let missing = machine.dir().join("unmounted");
+
+    let refused = machine.run_until_exit(&["--scratch-dir", missing.as_str()])?;
+
+    ensure!(refused.code == 78, "{refused:#?}");
+    ensure!(refused.stderr.contains("ScratchDirUnusable"), "{refused:#?}");
+    ensure!(!missing.exists(), "the directory was created");
+    machine.passed(&log_gate().allow("ScratchDirUnusable", "the directory does not exist"))
 }

@@ -137,6 +137,7 @@ fn single_node_with_a_full_disk_advises_freeing_space() -> Result<()> {
     let because = "the disk is full";
     let gate = log_gate()
         .allow("LocalWriteFailed", because)
+        .allow("InsufficientDiskSpace", because)
         .allow("EtcdCrashLoop", because)
         .allow("EtcdPidFileError", because);
     cluster.finish(&gate.allow("failed to write the decision log", because))

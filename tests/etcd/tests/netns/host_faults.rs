@@ -171,6 +171,7 @@ fn full_disk_gate() -> e2d_testkit::LogGate {
     log_gate()
         .allow("failed to write the decision log", because)
         .allow("EtcdCrashLoop", "etcd crash-loops on the full disk")
+        .allow("InsufficientDiskSpace", "the disk is full")
         .allow(
             "failed to update etcd process state file",
             "the file is on the full disk, and e2d finds etcd without it",
@@ -194,7 +195,8 @@ fn restore_waits_for_disk_space() -> Result<()> {
     cluster.resize_mount(1, "n1", "400m")?;
     cluster.wait_all_replaced(&before, "with enough disk space")?;
     cluster.assert_no_loss("although they were backed up")?;
-    cluster.finish(&log_gate())
+    cluster
+        .finish(&log_gate().allow("InsufficientDiskSpace", "the disk has space for the restore, but not for a drill"))
 }
 
 /// S3 S22: e2d refuses a read-only data directory, names it in the error, and leaves its contents unchanged.

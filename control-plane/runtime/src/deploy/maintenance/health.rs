@@ -9,8 +9,9 @@ use std::collections::BTreeMap;
 const PEER_DOWN: [&str; 4] = ["MemberUnreachable", "MemberUnhealthy", "MemberUnsupervised", "MembersMissing"];
 /// e2d's reason codes for a member without quorum, before its automatic recovery can start.
 const NO_QUORUM: [&str; 2] = ["QuorumLost", "QuorumPending"];
-/// e2d's reason code for members with different backup settings. e2d reports it only if nothing else is wrong.
-const SETTINGS_DIFFER: &str = "BackupSettingsDiffer";
+/// e2d's reason codes for different backup settings, and for a disk that is too small for its own work. e2d reports them
+/// only if nothing else is wrong.
+const CURED_BY_A_ROLL: [&str; 2] = ["BackupSettingsDiffer", "InsufficientDiskSpace"];
 
 /// Checks that a controller has an instance, a serving etcd voter, a ready API server and a Ready Node, in that order.
 ///
@@ -204,8 +205,8 @@ pub(crate) fn e2d(controller: &Controller, expect_peer_down: bool) -> Result<(),
         Ok(Etcd { condition: Some((reason, _)), .. }) if expect_peer_down && PEER_DOWN.contains(&reason.as_str()) => {
             return Ok(());
         }
-        // A roll that changes the backup settings causes this condition, and only finishing the roll clears it.
-        Ok(Etcd { condition: Some((reason, _)), .. }) if reason == SETTINGS_DIFFER => return Ok(()),
+        // Only finishing the roll gives all members the same settings, or a larger volume.
+        Ok(Etcd { condition: Some((reason, _)), .. }) if CURED_BY_A_ROLL.contains(&reason.as_str()) => return Ok(()),
         Ok(Etcd { condition: Some((reason, message)), .. }) => format!("{reason}: {message}"),
         Ok(_) => return Ok(()),
     };

@@ -157,6 +157,9 @@ pub fn shared(key: &Decl) -> Option<Decl> {
         "delta-interval" => Some(key.detail("").allowed("a duration from 100ms to 365d", key.example)),
         "etcd-bin-dir" => reword("Directory of etcd and etcdutl, for restore drills", "", key.default),
         "etcd-versions-dir" => reword("Directory of etcd releases, for restore drills", "", key.default),
+        "scratch-dir" => {
+            reword(key.help, "The copies are not encrypted, and are in the private subdirectory `e2d`.", key.default)
+        }
         name if name == "config" || is_backup_key || key.section == Section::Log => Some(*key),
         _ => None,
     }

@@ -25,6 +25,15 @@ table! {
         .allowed("a device, or a file on the disk", "/var/lib/etcd/.mounted")
         .parse_with(value::path);
 
+    SCRATCH_DIR: Utf8PathBuf = Decl::new(Section::Node, "scratch-dir", "DIR", "Directory for temporary copies of the database")
+        .derived_default("the data directory")
+        .detail(
+            "Verifications and restore drills then use this disk instead of etcd's. The copies are not encrypted, and \
+             are in the private subdirectory `e2d`. A restore always works in the data directory.",
+        )
+        .allowed("an existing directory", "/mnt/scratch")
+        .parse_with(value::path);
+
     NAME: Label = Decl::new(Section::Node, "name", "NAME", "Human-readable node name")
         .derived_default("the name last set for this data directory, otherwise the hostname")
         .old_default("the member name in the data directory, otherwise 16 random hexadecimal digits")

@@ -31,6 +31,7 @@ impl Reader<'_> {
         // Read every key before returning on an error, so that all errors are reported.
         let data_dir = self.one(&keys::DATA_DIR);
         let data_disk = self.path(&keys::DATA_DISK);
+        let scratch_dir = self.path(&keys::SCRATCH_DIR);
         let store = self.optional(&keys::STORE);
         let etcd_bin_dir = self.path(&keys::ETCD_BIN_DIR);
         let etcd_versions_dir = self.one(&keys::ETCD_VERSIONS_DIR);
@@ -54,6 +55,7 @@ impl Reader<'_> {
         Ok(SiteConfig {
             data_dir,
             data_disk: data_disk?,
+            scratch_dir: scratch_dir?,
             store,
             as_of: None,
             aws: aws?,

@@ -1,6 +1,6 @@
 //! The checks for `e2d agent`, which needs no etcd binary, data disk, peers or cluster keys.
 
-use super::{Check, Checks, cluster, restorable, secondary, store, survival};
+use super::{Check, Checks, cluster, restorable, secondary, space, store, survival};
 use crate::admin::AdminCallError;
 use crate::agent::source;
 use crate::agent::writer;
@@ -31,6 +31,7 @@ pub async fn run(config: &AgentConfig, names_etcd: bool, status: &Result<StatusR
 
     match status {
         Ok(reply) => {
+            space::of_agent(&mut checks, config, reply);
             cluster::running(&mut checks, NAME, reply);
             // Not warnings: the cause of an epoch, for example, is shown for as long as that lasts.
             if !reply.advice.is_empty() {

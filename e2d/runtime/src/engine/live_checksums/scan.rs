@@ -42,6 +42,7 @@ pub(super) async fn all_keys(client: &Client, revision: Revision) -> Result<KeyI
 
         let keys: Vec<&[u8]> = response.0.kvs.iter().map(|key_value| key_value.key.as_slice()).collect();
         next = page.next(&keys, bytes, response.more());
+        e2d_pace::spend(bytes).await;
     }
     Ok(index)
 }

@@ -27,7 +27,7 @@ use std::num::NonZeroU64;
 use std::sync::atomic::AtomicU64;
 use std::time::{Duration, Instant};
 
-/// The working directory of a drill, in the node's state directory.
+/// The working directory of a drill, in the node's scratch directory.
 pub(crate) const DRILL_DIR: &str = "drill";
 /// The timeout for hashing or compacting a keyspace.
 const HASH_TIMEOUT: Duration = Duration::from_mins(30);
@@ -173,11 +173,15 @@ pub struct Original<'a> {
 impl Original<'_> {
     /// Returns how to restore a backup that can be compared with this cluster.
     pub fn purpose(&self) -> Purpose {
-        Purpose::Drill(match self.hash {
+        let compaction = match self.hash {
             // etcd compacts the last revision itself, because its releases differ in which tombstones they keep there.
             Some(ClusterHash::Native { hash, .. }) => Compaction::UpTo(Revision(hash.compacted.0 - 1)),
             Some(ClusterHash::Keys(_)) | None => Compaction::Full,
-        })
+        };
+
+        // The temporary etcd's own compaction takes new pages before it frees any.
+        let fitting_bytes = self.quota_bytes.map_or(u64::MAX, |quota| quota.get() / 4 * 3);
+        Purpose::Drill { compaction, fitting_bytes }
     }
 }
 
@@ -283,6 +287,8 @@ async fn digest_keys(client: &Client, revision: Revision) -> Result<Digest, Call
         for entry in &page.0.kvs {
             digest = Digest::of(&[digest.0, Digest::of(&entry.encode_to_vec()).0].concat());
         }
+        e2d_pace::spend(page.0.encoded_len()).await;
+
         match page.kvs().last() {
             Some(last) if page.more() => start = [last.key(), &[0]].concat(),
             _ => return Ok(digest),

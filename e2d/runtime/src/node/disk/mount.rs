@@ -69,6 +69,7 @@ mod tests {
             keep: e2d_core::protocol::retention::Rules::default(),
             data_dir,
             data_disk: data_disk.map(Utf8PathBuf::from),
+            scratch_dir: None,
             store: Location::None,
             as_of: None,
             aws: AwsOptions::default(),

@@ -4,6 +4,7 @@ use super::{MAX_AGE, PublishedState};
 use crate::code::Code;
 use crate::proto::conventions::DaemonStatus as _;
 use crate::status::degraded;
+use crate::status::space::Need;
 use e2d_gossip::{Counters, Rejection};
 use jiff::Timestamp;
 
@@ -95,6 +96,16 @@ pub(super) fn collect(published: &PublishedState, now: Timestamp) -> Vec<Sample>
     }
     if let Some(counters) = &published.numbers.gossip {
         gossip(&mut samples, counters);
+    }
+    samples.0
+}
+
+pub(super) fn disks(needs: &[Need]) -> Vec<Sample> {
+    let mut samples = Samples::default();
+    for need in needs {
+        let labels = || vec![("work", need.work.label().to_owned())];
+        samples.labelled("e2d_disk_free_bytes", labels(), need.file_system.free_bytes);
+        samples.labelled("e2d_disk_needed_bytes", labels(), need.needed_bytes);
     }
     samples.0
 }

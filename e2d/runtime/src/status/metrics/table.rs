@@ -84,6 +84,16 @@ pub const ALL: &[Metric] = &[
         &[],
         "Time that a member was unavailable in the last defragmentation run by this node; absent before the first",
     ),
+    gauge(
+        "e2d_disk_free_bytes",
+        &["work"],
+        "Free space on the disk of each kind of work that this node does: snapshot, drill or defragmentation; absent if etcd does not respond",
+    ),
+    gauge(
+        "e2d_disk_needed_bytes",
+        &["work"],
+        "Free space that this work needs with the current database, including a reserve for etcd",
+    ),
     gauge("e2d_members_wanted", &[], "Cluster size, as configured or set by e2d resize"),
     gauge("e2d_members", &["kind"], "Number of etcd members by kind: voter, learner or new (added but not started)"),
     gauge("e2d_members_present", &[], "Number of members in contact with the leader, including itself; leader only"),

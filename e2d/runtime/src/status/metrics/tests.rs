@@ -2,6 +2,7 @@
 
 use super::*;
 use crate::proto::{Certificate, Database, Drill, Hold, Lineage, Member, Peer, Store};
+use crate::status::space::{FileSystem, Work};
 use std::collections::BTreeSet;
 
 /// Returns a published state in which every metric has a value.
@@ -66,7 +67,11 @@ fn samples_match_the_metric_definitions() {
     let mut agent = full_state();
     agent.status.phase = "agent".into();
 
-    let samples = [samples::collect(&full_state(), now), samples::collect(&agent, now)].concat();
+    let file_system = FileSystem { device: 1, size_bytes: 9, free_bytes: 5 };
+    let need = Need { work: Work::Drill, dir: "scratch".into(), needed_bytes: 3, file_system };
+
+    let samples =
+        [samples::collect(&full_state(), now), samples::collect(&agent, now), samples::disks(&[need])].concat();
     for sample in &samples {
         let metric = ALL.iter().find(|metric| metric.name == sample.metric);
         let metric = metric.unwrap_or_else(|| panic!("{} is not in the table", sample.metric));

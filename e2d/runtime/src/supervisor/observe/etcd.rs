@@ -131,7 +131,7 @@ pub(super) async fn run(
 
             let observation = observer.poll(Some(&child), now, PollOptions { members: true, metrics: true }).await;
             let mut poll = to_poll(&observation);
-            poll.free_bytes = durable::free_bytes(&context.data_dir).ok();
+            poll.free_bytes = context.engine.as_ref().and_then(|engine| durable::free_bytes(&engine.scratch_dir).ok());
             // The member list is available only with quorum.
             has_quorum = poll.members.is_some();
             is_auth_rejected = poll.locked;

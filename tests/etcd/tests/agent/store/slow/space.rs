@@ -93,7 +93,8 @@ fn a_comparison_leaves_the_disk_reserve_free() -> Result<()> {
     back_up(&mut cluster, &[], "with space")?;
     cluster.check_backup_of("key", "with space")?;
 
-    let gate = LogGate::new().allow("ContinuityUnknown", "the scratch disk is too small");
+    let because = "the scratch disk is too small";
+    let gate = LogGate::new().allow("ContinuityUnknown", because).allow("InsufficientDiskSpace", because);
     cluster.finish(&gate.allow("ContinuityLost", "a delta is damaged").allow("DeltaSkipped", "it is damaged"))
 }
 

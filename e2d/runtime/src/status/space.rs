@@ -1,0 +1,219 @@
+//! Compares free disk space with what e2d's own work needs, for the status, the metrics and `doctor`.
+
+use super::degraded::Degraded;
+use super::metrics::PublishedState;
+use crate::config::store::Location;
+use crate::config::{AgentConfig, RunConfig, Schedule, SiteConfig};
+use crate::engine::restore::drill::DRILL_DIR;
+use crate::engine::scratch;
+use crate::proto::StatusReply;
+use camino::{Utf8Path, Utf8PathBuf};
+use e2d_core::base::code::Code;
+use e2d_core::plan::drill;
+use e2d_etcd::{datadir, durable};
+use indicatif::BinaryBytes;
+use std::os::unix::fs::MetadataExt as _;
+use std::sync::Arc;
+use std::time::Duration;
+use tokio::sync::watch;
+
+const INTERVAL: Duration = Duration::from_secs(5);
+/// Backups leave a tenth of a file system free, up to this much.
+const MAX_RESERVE_BYTES: u64 = 1 << 30;
+/// What etcd keeps beside its database: six WAL files of 64 MB, and its log.
+const WAL_BYTES: u64 = 512 << 20;
+
+/// Work that needs disk space in proportion to the database.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Work {
+    Snapshot,
+    Drill,
+    Defragmentation,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Database {
+    pub(crate) file_bytes: u64,
+    pub(crate) used_bytes: u64,
+    pub(crate) etcd_minor: Option<u16>,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct FileSystem {
+    pub(crate) device: u64,
+    pub(crate) size_bytes: u64,
+    pub(crate) free_bytes: u64,
+}
+
+/// The free space that one kind of work needs, and what it finds.
+#[derive(Clone, Debug)]
+pub(crate) struct Need {
+    pub(crate) work: Work,
+    pub(crate) dir: Utf8PathBuf,
+    pub(crate) needed_bytes: u64,
+    pub(crate) file_system: FileSystem,
+}
+
+/// The directory of each kind of work that a daemon does.
+#[derive(Debug, Default)]
+pub(crate) struct Disks(Vec<(Work, Utf8PathBuf)>);
+
+impl Work {
+    pub(crate) fn label(self) -> &'static str {
+        match self {
+            Self::Snapshot => "snapshot",
+            Self::Drill => "drill",
+            Self::Defragmentation => "defragmentation",
+        }
+    }
+
+    fn needed_bytes(self, database: Database, file_system_bytes: u64) -> u64 {
+        let Database { file_bytes, used_bytes, etcd_minor } = database;
+        let reserved_bytes = MAX_RESERVE_BYTES.min(file_system_bytes / 10);
+
+        match self {
+            // The verification's copy has the keys without their values.
+            Self::Snapshot => reserved_bytes.saturating_add(file_bytes / 4),
+            Self::Drill => drill::disk_bytes(file_bytes, etcd_minor).max(reserved_bytes.saturating_add(file_bytes)),
+            Self::Defragmentation => reserved_bytes.saturating_add(used_bytes),
+        }
+    }
+}
+
+impl Database {
+    pub(crate) fn of(status: &StatusReply) -> Option<Self> {
+        let database = status.database.as_ref()?;
+        let etcd_minor = status.etcd_version.split('.').nth(1).and_then(|minor| minor.parse().ok());
+        Some(Self { file_bytes: database.bytes, used_bytes: database.used_bytes, etcd_minor })
+    }
+}
+
+impl FileSystem {
+    /// A directory that does not exist yet will be on the file system of its nearest ancestor.
+    fn of(dir: &Utf8Path) -> Option<Self> {
+        let dir = camino::absolute_utf8(dir).ok()?;
+        let (dir, metadata) = dir.ancestors().find_map(|dir| Some((dir, dir.metadata().ok()?)))?;
+
+        let found = rustix::fs::statvfs(dir.as_std_path()).ok()?;
+        let bytes = |blocks: u64| blocks.saturating_mul(found.f_frsize);
+        let file_system =
+            Self { device: metadata.dev(), size_bytes: bytes(found.f_blocks), free_bytes: bytes(found.f_bavail) };
+
+        // Some file systems, such as ramfs, have no size.
+        (file_system.size_bytes > 0).then_some(file_system)
+    }
+}
+
+impl Need {
+    pub(crate) fn is_met(&self) -> bool {
+        self.file_system.free_bytes >= self.needed_bytes
+    }
+
+    pub(crate) fn describe(&self) -> String {
+        let (needed, free) = (BinaryBytes(self.needed_bytes), BinaryBytes(self.file_system.free_bytes));
+        format!("the next {} needs {needed} of free space in {}, which has {free}", self.work.label(), self.dir)
+    }
+
+    /// Returns the size of a file system that holds the work, and etcd's data if that is on `data_device`.
+    pub(crate) fn volume_bytes(&self, database: Database, data_device: u64) -> u64 {
+        let has_data = self.file_system.device == data_device;
+        self.needed_bytes.saturating_add(if has_data { database.file_bytes + WAL_BYTES } else { 0 })
+    }
+}
+
+impl Disks {
+    pub(crate) fn of_node(config: &RunConfig) -> Self {
+        let mut disks = Self::of_backups(&config.site, &config.snapshots);
+        disks.0.push((Work::Defragmentation, config.site.data_dir.clone()));
+        disks
+    }
+
+    /// An agent does not know etcd's disk, and never defragments.
+    pub(crate) fn of_agent(config: &AgentConfig) -> Self {
+        Self::of_backups(&config.site, &config.snapshots)
+    }
+
+    fn of_backups(site: &SiteConfig, schedule: &Schedule) -> Self {
+        let scratch_dir = scratch::of_daemon(site, &datadir::state_dir(&site.data_dir));
+        let has_store = site.store != Location::None;
+        let has_drills = has_store && !schedule.drill_interval.is_zero();
+
+        let works = [has_store.then_some(Work::Snapshot), has_drills.then_some(Work::Drill)];
+        Self(works.into_iter().flatten().map(|work| (work, scratch_dir.clone())).collect())
+    }
+
+    /// The space of a running drill counts as free. Leaves out a directory whose file system cannot be measured.
+    pub(crate) fn needs(&self, database: Database) -> Vec<Need> {
+        let drill = self.running_drill(database);
+
+        let measure = |(work, dir): &(Work, Utf8PathBuf)| {
+            let mut file_system = FileSystem::of(dir)?;
+            if let Some((_, bytes)) = drill.filter(|(device, _)| *device == file_system.device) {
+                file_system.free_bytes += bytes;
+            }
+
+            let needed_bytes = work.needed_bytes(database, file_system.size_bytes);
+            Some(Need { work: *work, dir: dir.clone(), needed_bytes, file_system })
+        };
+        self.0.iter().filter_map(measure).collect()
+    }
+
+    /// Returns the device that a drill is working on, and the space that it takes there.
+    fn running_drill(&self, database: Database) -> Option<(u64, u64)> {
+        // A drill on demand works there even if none are scheduled.
+        let (_, scratch_dir) = self.0.iter().find(|(work, _)| *work == Work::Snapshot)?;
+        let dir = scratch_dir.join(DRILL_DIR);
+
+        // Its copy of the database has no name during the download.
+        Some((dir.metadata().ok()?.dev(), durable::size_bytes(&dir).max(database.file_bytes)))
+    }
+
+    /// Returns nothing while the size of the database is unknown.
+    pub(crate) fn current_needs(&self, status: &StatusReply) -> Vec<Need> {
+        Database::of(status).map(|database| self.needs(database)).unwrap_or_default()
+    }
+
+    /// Degrades the daemon while some work would not fit. Returns when the daemon stops publishing its state.
+    pub(crate) async fn watch(
+        self: Arc<Self>,
+        published: watch::Receiver<Arc<PublishedState>>,
+        degraded: Arc<Degraded>,
+    ) {
+        while published.has_changed().is_ok() {
+            let current = published.borrow().clone();
+            let needs = self.current_needs(&current.status);
+
+            // The condition outlasts a restart of etcd, during which the size is unknown.
+            if !needs.is_empty() {
+                let largest = needs.iter().filter(|need| !need.is_met()).max_by_key(|need| need.needed_bytes);
+                degraded.set(Code::InsufficientDiskSpace, largest.map(Need::describe));
+            }
+            tokio::time::sleep(INTERVAL).await;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const GIB: u64 = 1 << 30;
+
+    #[test]
+    fn needs_grow_with_the_database_and_include_the_reserve() {
+        let database = Database { file_bytes: 8 * GIB, used_bytes: 6 * GIB, etcd_minor: Some(6) };
+        let needed_gib = |work: Work, database| work.needed_bytes(database, 100 * GIB) / GIB;
+
+        assert_eq!(needed_gib(Work::Snapshot, database), 3);
+        assert_eq!(needed_gib(Work::Drill, database), 11);
+        assert_eq!(needed_gib(Work::Defragmentation, database), 7);
+        assert_eq!(needed_gib(Work::Drill, Database { etcd_minor: Some(4), ..database }), 24);
+    }
+
+    #[test]
+    fn a_small_database_can_be_drilled_on_a_volume_of_one_gib() {
+        let database = Database { file_bytes: 100 << 20, used_bytes: 100 << 20, etcd_minor: Some(6) };
+
+        assert_eq!(Work::Drill.needed_bytes(database, GIB), 381 << 20);
+    }
+}
