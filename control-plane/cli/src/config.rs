@@ -70,6 +70,11 @@ impl CheckArgs {
         for cluster in &file.clusters {
             let name = file.name(cluster).unwrap_or_default();
             warnings.extend(deployment_problems(&file, cluster).map(|problem| format!("{name}: {problem}")));
+
+            // The default volume is too small, so a strict check that passed in an earlier release must not fail.
+            if let Some(problem) = cluster.small_volume().filter(|_| has_stack(&file, cluster)) {
+                output::note(&format!("warning: {}: {path}: {name}: {problem}", Code::VolumeTooSmall));
+            }
             names.push(name);
         }
         warn(path, &warnings);
@@ -87,12 +92,19 @@ impl CheckArgs {
     }
 }
 
+fn is_on_aws(file: &ClusterFile, cluster: &Cluster) -> bool {
+    cluster.addons.aws && file.names(cluster).is_ok() && file.public_base_domain.is_some()
+}
+
+fn has_stack(file: &ClusterFile, cluster: &Cluster) -> bool {
+    is_on_aws(file, cluster) || has_stack_fields(file, cluster)
+}
+
 /// Finds what `up`, `boot` or `addons` would refuse. A file for your own machines need not have what AWS requires.
 fn deployment_problems(file: &ClusterFile, cluster: &Cluster) -> impl Iterator<Item = String> {
     let mut problems = e2d_settings::problems(cluster);
 
-    let is_on_aws = cluster.addons.aws && file.names(cluster).is_ok() && file.public_base_domain.is_some();
-    if is_on_aws || has_stack_fields(file, cluster) {
+    if has_stack(file, cluster) {
         let error = preview::render_stacks(file, cluster).err();
         problems.extend(error.map(|error| format!("`up` would fail: {error}")));
     } else {
@@ -103,7 +115,7 @@ fn deployment_problems(file: &ClusterFile, cluster: &Cluster) -> impl Iterator<I
     }
 
     let has_api_host = cluster.addons.api_host.is_some() || file.endpoint(cluster).is_some();
-    let has_addons = is_on_aws || (!cluster.addons.aws && has_api_host);
+    let has_addons = is_on_aws(file, cluster) || (!cluster.addons.aws && has_api_host);
     if has_addons {
         let error = preview::render_addons(file, cluster).err();
         problems.extend(error.map(|error| format!("the add-ons would fail: {error}")));

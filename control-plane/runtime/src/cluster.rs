@@ -23,6 +23,7 @@ mod ssh_key;
 mod stack;
 mod suspicious;
 pub mod versions;
+mod volume;
 mod workers;
 
 pub use self::addons::AddonFacts;
@@ -218,9 +219,17 @@ pub struct Cluster {
     /// EC2 instance type of the controllers.
     #[serde(default = "defaults::instance_type")]
     pub instance_type: String,
-    /// Size in GiB of a controller's root volume, which holds the etcd data.
+    /// Size in GiB of a controller's root volume, which holds the etcd data. etcd's default quota of 8 GiB needs at least
+    /// 26, and `init` writes 40.
     #[serde(default = "defaults::rootfs_size_gb")]
     pub rootfs_size_gb: u32,
+    /// IOPS of that gp3 volume: 3000 by default, and at most 500 for each GiB. AWS charges for more than the default.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rootfs_iops: Option<u32>,
+    /// Throughput of that volume in MiB/s: 125 by default, and at most a quarter of its IOPS. AWS charges for more than
+    /// the default.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rootfs_throughput_mib: Option<u32>,
     /// CNI plugin.
     #[serde(default)]
     pub cni_provider: CniProvider,

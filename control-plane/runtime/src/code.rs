@@ -31,6 +31,7 @@ struct Row {
 pub enum Code {
     InvalidClusterFile,
     SuspiciousValue,
+    VolumeTooSmall,
     ClusterNotSelected,
     InvalidMachineFile,
     InstanceIdentityUnavailable,

@@ -67,6 +67,7 @@ impl Features {
         }
 
         self.check_customization(&config.names)?;
+        volume_speed(self, config.root_volume_gib)?;
         ids("image", "ami-", self.other_image.iter().map(|image| &image.id))?;
         let other_device = self.other_image.iter().map(|image| &image.root_device);
         for device in self.root_devices.values().chain(other_device) {
@@ -168,6 +169,24 @@ fn instance_type(field: &str, kind: &str) -> Result<(), Error> {
 
 fn volume_size(field: &str, gib: u32) -> Result<(), Error> {
     require((8..=16_384).contains(&gib), field, &gib.to_string(), "between 8 and 16384")
+}
+
+/// Applies gp3's limits. A launch template that exceeds them is accepted, and only the launch of a controller fails.
+fn volume_speed(features: &Features, size_gib: u32) -> Result<(), Error> {
+    const BASELINE_IOPS: u32 = 3000;
+    const BASELINE_THROUGHPUT: u32 = 125;
+
+    let iops = features.rootfs_iops.unwrap_or(BASELINE_IOPS);
+    let max_iops = size_gib.saturating_mul(500).clamp(BASELINE_IOPS, 80_000);
+    let expected = format!("between {BASELINE_IOPS} and {max_iops}; gp3 allows 500 for each GiB, up to 80000");
+    require((BASELINE_IOPS..=max_iops).contains(&iops), "rootfs_iops", &iops.to_string(), &expected)?;
+
+    let throughput = features.rootfs_throughput_mib.unwrap_or(BASELINE_THROUGHPUT);
+    let max_throughput = (iops / 4).min(2000);
+    let is_allowed = (BASELINE_THROUGHPUT..=max_throughput).contains(&throughput);
+    let expected =
+        format!("between {BASELINE_THROUGHPUT} and {max_throughput}; gp3 allows a quarter of the IOPS, up to 2000");
+    require(is_allowed, "rootfs_throughput_mib", &throughput.to_string(), &expected)
 }
 
 pub(crate) fn count(field: &str, length: usize, min: usize, max: usize) -> Result<(), Error> {

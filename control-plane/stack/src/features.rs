@@ -58,6 +58,10 @@ pub struct Features {
     pub replica: Option<Names>,
     /// The replica of another cluster that this one was restored from. The controllers may only read it.
     pub restore_source: Option<Names>,
+    /// The IOPS of a controller's root volume; `None` means gp3's baseline.
+    pub rootfs_iops: Option<u32>,
+    /// Its throughput in MiB/s; `None` means gp3's baseline.
+    pub rootfs_throughput_mib: Option<u32>,
 }
 
 /// A copy of the backups and secrets in a second region.

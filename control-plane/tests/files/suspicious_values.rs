@@ -5,8 +5,10 @@ use crate::workspace::Workspace;
 const KEY: &str = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIOMqqnkVzrm0SdG6UOoqKLsabgH5C9okWi0dh2l9GKJl";
 const HEADER: &str = "sysenv: prod\nregion: us-east-1\npublic_base_domain: internal\n";
 
+const LARGE_VOLUME: &str = "  rootfs_size_gb: 40\n";
+
 fn file(environment: &str, cluster: &str) -> String {
-    format!("{HEADER}{environment}\nclusters:\n- service_cidr: 10.96.0.0/16\n  {cluster}\n")
+    format!("{HEADER}{environment}\nclusters:\n- service_cidr: 10.96.0.0/16\n{LARGE_VOLUME}  {cluster}\n")
 }
 
 fn ssh(key: &str) -> String {
@@ -130,4 +132,19 @@ fn e2d_settings_may_rely_on_the_stores_that_up_adds() {
     let settings = "etcd-quota-bytes: 8GiB, etcd-defrag: off, snapshot-replica-keep: 48h, restore-revision: 7";
     let cluster = format!("backup_replica: {{region: eu-west-1}}\n  components: {{e2d: {{{settings}}}}}");
     assert_eq!(Workspace::new().write("clusters.yaml", file("", &cluster)).run("config check --strict", 0).stderr, "");
+}
+
+#[test]
+fn a_volume_that_is_too_small_for_the_quota_is_named_but_passes_a_strict_check() {
+    let workspace = Workspace::new();
+    let check = |fields: &str| {
+        let text = file("", fields).replace(LARGE_VOLUME, "");
+        workspace.write("clusters.yaml", text).run("config check --strict", 0).stderr
+    };
+
+    let by_default = check("name: prod");
+    assert!(by_default.contains("VolumeTooSmall") && by_default.contains("is 20, but"), "{by_default}");
+    assert!(check("rootfs_size_gb: 25").contains("need 26;"));
+    assert_eq!(check("rootfs_size_gb: 26"), "");
+    assert_eq!(check("components: {e2d: {etcd-quota-bytes: 4GiB}}"), "");
 }

@@ -105,6 +105,8 @@ impl ClusterFile {
         features.load_balancer.clone_from(&cluster.load_balancer);
         features.api_load_balancer.clone_from(&cluster.api_load_balancer);
         features.load_balancer_services = cluster.load_balancer_services;
+        features.rootfs_iops = cluster.rootfs_iops;
+        features.rootfs_throughput_mib = cluster.rootfs_throughput_mib;
         features.session_manager = cluster.session_manager;
         features.replica = cluster.backup_replica.as_ref().map(|replica| config.names.replica(&replica.region));
         features.metrics_ports = cluster.components.metrics_ports();

@@ -2,7 +2,7 @@
 
 use super::builder::Builder;
 use super::interfaces::Interface;
-use super::launch_template::{self, Machine, group_tags};
+use super::launch_template::{self, Machine, Volume, group_tags};
 use crate::TERMINATION_HOOK;
 use crate::template::Resource;
 use serde_json::{Value, json};
@@ -19,7 +19,11 @@ pub(super) fn add_launch_template(
     let machine = Machine {
         image: &stack.facts.image,
         instance_type: &stack.config.instance_type,
-        root_volume_gib: stack.config.root_volume_gib,
+        root_volume: Volume {
+            size_gib: stack.config.root_volume_gib,
+            iops: stack.features.rootfs_iops,
+            throughput_mib: stack.features.rootfs_throughput_mib,
+        },
         profile,
         interface: json!({"DeviceIndex": 0, "NetworkInterfaceId": interface.id()}),
         tags: stack.tags(&interface.subnet.zone),

@@ -1,7 +1,7 @@
 //! Per node group: a launch template and an Auto Scaling group of workers.
 
 use super::builder::Builder;
-use super::launch_template::{self, Machine, group_tags};
+use super::launch_template::{self, Machine, Volume, group_tags};
 use super::{first_boot, instance_roles, platform};
 use crate::error::{at_most, require};
 use crate::template::{Resource, tag_list};
@@ -117,7 +117,7 @@ fn add_launch_template(stack: &mut Builder<'_>, group: &NodeGroup, shared: &Shar
     let machine = Machine {
         image: &platform.image,
         instance_type: group.instance_types.first().map_or("", String::as_str),
-        root_volume_gib: group.rootfs_size_gb,
+        root_volume: Volume { size_gib: group.rootfs_size_gb, ..Volume::default() },
         profile: own_profile.as_ref().unwrap_or(&shared.profile),
         interface: json!({
             "DeviceIndex": 0,

@@ -70,6 +70,8 @@ fn fields_reach_the_launch_template() {
     for (path, value, pointer) in [
         ("cluster.instance_type", json!("m6i.large"), "/InstanceType"),
         ("cluster.rootfs_size_gb", json!(100), "/BlockDeviceMappings/0/Ebs/VolumeSize"),
+        ("cluster.rootfs_iops", json!(10_000), "/BlockDeviceMappings/0/Ebs/Iops"),
+        ("cluster.rootfs_throughput_mib", json!(750), "/BlockDeviceMappings/0/Ebs/Throughput"),
         ("facts.image.root_device", json!("/dev/sda1"), "/BlockDeviceMappings/0/DeviceName"),
         ("file.ami_id", json!("ami-0b"), "/ImageId"),
         ("file.key_pair", json!("default"), "/KeyName"),

@@ -37,6 +37,8 @@ fn limits_of_aws_do_not_apply_to_config_check() {
         ("cluster.dd_forward_audit_logs", json!(true), "dd_forward_audit_logs"),
         ("cluster.docker_registry_cache", json!("https://a:b@mirror"), "credentials"),
         ("cluster.rootfs_size_gb", json!(0), "rootfs_size_gb"),
+        ("cluster.rootfs_iops", json!(10_001), "between 3000 and 10000"),
+        ("cluster.rootfs_throughput_mib", json!(751), "between 125 and 750"),
         ("cluster.service_cidr", json!("fd00::/112"), "IPv4"),
         ("file.public_base_domain", Value::Null, "public_base_domain"),
         ("file.purpose", json!("p".repeat(30)), "backups_bucket"),

@@ -188,6 +188,8 @@ fn name(kind: &str, id: &str, path: &str, setting: Setting) -> Setting {
         ("LaunchTemplate", "LaunchTemplateData.InstanceType") => setting.named("instance_type"),
         ("LaunchTemplate", "LaunchTemplateData.KeyName") => setting.named("key_pair"),
         ("LaunchTemplate", _) if path.ends_with(".Ebs.VolumeSize") => setting.named("rootfs_size_gb"),
+        ("LaunchTemplate", _) if path.ends_with(".Ebs.Iops") => setting.named("rootfs_iops"),
+        ("LaunchTemplate", _) if path.ends_with(".Ebs.Throughput") => setting.named("rootfs_throughput_mib"),
         ("LoadBalancer", "Scheme") if is_api_load_balancer => setting.key_setting("api_load_balancer"),
         ("LoadBalancer", "Scheme") => setting.key_setting("load_balancer.scheme"),
         ("LoadBalancer", "Subnets") if !is_api_load_balancer => setting.key_setting("load_balancer.subnet_ids"),
