@@ -251,6 +251,30 @@ tests:
           - {labels: '{alertname="E2dQuotaNearlyFull",cluster="full"}', value: 1}
           - {labels: '{alertname="E2dQuotaForecast",cluster="growing"}', value: 1}
 
+  - name: disk space
+    interval: 1m
+    input_series:
+      - {series: 'e2d_disk_free_bytes{cluster="steady",instance="a",work="drill"}', values: 20000+0x840}
+      - {series: 'e2d_disk_needed_bytes{cluster="steady",instance="a",work="drill"}', values: 19000+0x840}
+      - {series: 'e2d_disk_free_bytes{cluster="small",instance="a",work="drill"}', values: 9000+0x840}
+      - {series: 'e2d_disk_needed_bytes{cluster="small",instance="a",work="drill"}', values: 9001+0x840}
+      - {series: 'e2d_degraded{cluster="small",instance="a",reason="InsufficientDiskSpace"}', values: 1+0x840}
+      # The space runs out after 7 and after 14 days.
+      - {series: 'e2d_disk_free_bytes{cluster="week",instance="a",work="drill"}', values: 21160-1x840}
+      - {series: 'e2d_disk_needed_bytes{cluster="week",instance="a",work="drill"}', values: 1000+1x840}
+      - {series: 'e2d_disk_free_bytes{cluster="fortnight",instance="a",work="drill"}', values: 41320-1x840}
+      - {series: 'e2d_disk_needed_bytes{cluster="fortnight",instance="a",work="drill"}', values: 1000+1x840}
+    promql_expr_test:
+      - expr: *firing
+        eval_time: 12h
+        exp_samples:
+          - {labels: '{alertname="E2dDiskTooSmall",cluster="small"}', value: 1}
+      - expr: *firing
+        eval_time: 14h
+        exp_samples:
+          - {labels: '{alertname="E2dDiskTooSmall",cluster="small"}', value: 1}
+          - {labels: '{alertname="E2dDiskForecast",cluster="week"}', value: 1}
+
   - name: certificates
     interval: 1m
     input_series:

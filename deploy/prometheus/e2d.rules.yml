@@ -162,6 +162,29 @@ groups:
           summary: "The database of {{ $labels.cluster }} reaches its quota in {{ $value | humanizeDuration }}."
           runbook_url: docs/runbooks/database-quota.md
 
+      - record: work:e2d_disk_spare_bytes
+        expr: e2d_disk_free_bytes - e2d_disk_needed_bytes
+
+      - alert: E2dDiskTooSmall
+        expr: work:e2d_disk_spare_bytes < 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} lacks the disk space for its next {{ $labels.work }}."
+          runbook_url: docs/runbooks/backups-at-risk.md#the-disk-is-too-small
+
+      # A growing database takes free space and raises the need. The offset waits for enough samples to predict from.
+      - alert: E2dDiskForecast
+        expr: |
+          predict_linear(work:e2d_disk_spare_bytes[1d], 7 * 86400) < 0
+          and work:e2d_disk_spare_bytes >= 0
+          and work:e2d_disk_spare_bytes offset 12h
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "Within a week, {{ $labels.instance }} will lack the disk space for a {{ $labels.work }}."
+          runbook_url: docs/runbooks/backups-at-risk.md#the-disk-is-too-small
+
       - alert: E2dCertificateExpiring
         expr: e2d_certificate_expiry_timestamp_seconds - time() < 30 * 86400
         for: 15m
@@ -179,7 +202,7 @@ groups:
           runbook_url: docs/runbooks/expired-certificates.md
 
       - alert: E2dDegraded
-        expr: e2d_degraded{reason!~"EtcdCrashLoop|LifecycleRuleDangerous|ReplicaLagging|ReplicaFailed|ReplicaRefused"} == 1
+        expr: e2d_degraded{reason!~"EtcdCrashLoop|InsufficientDiskSpace|LifecycleRuleDangerous|ReplicaLagging|ReplicaFailed|ReplicaRefused"} == 1
         for: 15m
         labels: {severity: warning}
         annotations:

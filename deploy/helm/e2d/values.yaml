@@ -50,6 +50,7 @@ auth:
 
 # Kubernetes does not let an upgrade change these.
 persistence:
+  # Enough for the default quota of 8 GiB and a restore drill. For another quota, allow 2.25 times as much, plus 1.5 GiB.
   size: 20Gi
   storageClassName: ""
   # ReadWriteOncePod, where the CSI driver has it, also keeps a second Pod on the same node from the volume.

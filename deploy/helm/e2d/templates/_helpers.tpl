@@ -124,3 +124,28 @@ spec:
   {{- end }}
   {{- dict "volumes" $volumes "mounts" $mounts | toJson }}
 {{- end }}
+
+{{- /* Converts a quantity of Kubernetes (20Gi) or a size of e2d (8GiB) to bytes. Returns 0 for any other text. */}}
+{{- define "e2d.bytes" }}
+  {{- $text := toString . | nospace | lower | trimSuffix "b" }}
+  {{- $number := regexFind "^[0-9]+(\\.[0-9]+)?" $text }}
+  {{- $factors := dict "" 1 "k" 1e3 "m" 1e6 "g" 1e9 "t" 1e12 "ki" 1024 "mi" 1048576 "gi" 1073741824 "ti" 1099511627776 }}
+  {{- mulf ($number | default 0) (get $factors (trimPrefix $number $text) | default 0) | int64 }}
+{{- end }}
+
+{{- /*
+Returns the size in GiB of a volume that holds a database at its quota, etcd's WAL, and a restore drill or a
+defragmentation. Returns nothing if `persistence.size` is enough. `e2d doctor` has the same rule.
+*/}}
+{{- define "e2d.neededVolume" }}
+  {{- $env := .Values.env | default dict }}
+  {{- $gib := 1073741824 }}
+  {{- $quota := get $env "E2D_ETCD_QUOTA_BYTES" | default "8GiB" | include "e2d.bytes" | int64 }}
+  {{- $drill := hasKey $env "E2D_SCRATCH_DIR" | ternary 0 (div $quota 4) }}
+  {{- $needed := add (mul 2 $quota) $drill (min $gib $quota) (div $gib 2) }}
+
+  {{- $size := include "e2d.bytes" .Values.persistence.size | int64 }}
+  {{- if and $quota $size (lt $size $needed) }}
+    {{- div (add $needed $gib -1) $gib }}
+  {{- end }}
+{{- end }}
