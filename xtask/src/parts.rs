@@ -53,6 +53,7 @@ pub(crate) enum Part {
     Dig,
     Dnsmasq,
     Dnsperf,
+    Nbdkit,
     Time,
     Shellcheck,
     Actionlint,
@@ -210,6 +211,10 @@ pub(crate) fn install(workspace: &Workspace, part: Part) -> Result<Installed> {
         Part::Dig => packaged("dig", "bind9-dnsutils", "-v", "called by DNS tests and benchmarks"),
         Part::Dnsmasq => packaged("dnsmasq", "dnsmasq-base", "--version", "called by tests, as the VPC's DHCP server"),
         Part::Dnsperf => packaged("dnsperf", "dnsperf", "-h", "called by the DNS benchmark"),
+        Part::Nbdkit => {
+            debian::install("nbdfuse", || true, &["nbdkit", "libnbd-bin", "fuse3", "e2fsprogs"])?;
+            on_path("nbdkit", &["--version"], "called by a benchmark, as a slow disk")
+        }
         Part::Time => packaged("time", "time", "--version", "called by benchmarks, to measure commands"),
         Part::Chromium => packaged("chromium", "chromium", "--version", "called by tests, on the status page"),
         Part::Shellcheck => packaged("shellcheck", "shellcheck", "--version", "cargo xtask check"),

@@ -51,6 +51,7 @@ pub(crate) struct Machines<'a> {
     path: Utf8PathBuf,
     running: BTreeMap<u8, Process>,
     passed: bool,
+    cgroups: BTreeMap<u8, Utf8PathBuf>,
     /// Variables for every command that starts from now on.
     pub(crate) environment: Vec<(&'static str, String)>,
 }
@@ -66,6 +67,7 @@ impl<'a> Machines<'a> {
             path,
             running: BTreeMap::new(),
             passed: false,
+            cgroups: BTreeMap::new(),
             environment: Vec::new(),
         })
     }
@@ -84,6 +86,16 @@ impl<'a> Machines<'a> {
 
     pub(crate) fn data_dir(&self, n: u8) -> Utf8PathBuf {
         self.path.join(format!("n{n}"))
+    }
+
+    /// Returns the data directory of an etcd that runs beside an agent.
+    pub(crate) fn plain_data_dir(&self, n: u8) -> Utf8PathBuf {
+        self.path.join(format!("etcd{n}"))
+    }
+
+    /// Runs all later commands of machine `n` in a cgroup.
+    pub(crate) fn set_cgroup(&mut self, n: u8, cgroup: Utf8PathBuf) {
+        self.cgroups.insert(n, cgroup);
     }
 
     /// Returns the path of the log file of machine `n`.
@@ -105,7 +117,15 @@ impl<'a> Machines<'a> {
 
     /// Builds a command that runs in the network namespace of machine `n`.
     pub(crate) fn command(&self, n: u8, program: &Utf8Path) -> Command {
-        let mut command = self.network.node(n).command(program);
+        let node = self.network.node(n);
+        let mut command = node.command(program);
+        if let Some(cgroup) = self.cgroups.get(&n) {
+            // `ip netns exec` mounts its own /sys, so the process must join the cgroup first.
+            let inner = std::mem::replace(&mut command, Command::new("sh"));
+            command.args(["-c", r#"echo $$ >"$0/cgroup.procs" && exec "$@""#, cgroup.as_str()]);
+            command.arg(inner.get_program()).args(inner.get_args());
+        }
+
         // The benchmark's own environment variables must not configure e2d or etcd.
         let ours = |name: &str| ["E2D_", "ETCD_", "ETCDCTL_"].iter().any(|prefix| name.starts_with(prefix));
         for (name, _) in std::env::vars().filter(|(name, _)| ours(name)) {

@@ -40,6 +40,7 @@ mod supervised;
 mod timeline;
 mod usage;
 mod wait;
+mod yielding;
 
 use anyhow::Result;
 use camino::Utf8PathBuf;
@@ -71,7 +72,7 @@ struct Arguments {
     /// Directory for the results; the page is written beside it.
     #[arg(long)]
     record: Option<Utf8PathBuf>,
-    /// Runs T18 or T22 with little data and short windows, to test the benchmark itself.
+    /// Runs T18, T22 or T23 with little data and short windows, to test the benchmark itself.
     #[arg(long, conflicts_with = "record")]
     trial: bool,
 }
@@ -100,6 +101,7 @@ enum Name {
     T20,
     T21,
     T22,
+    T23,
 }
 
 #[expect(clippy::print_stderr, reason = "errors go to stderr")]
@@ -142,6 +144,7 @@ fn run(arguments: Arguments) -> Result<ExitCode> {
             Name::T20 => Box::pin(names::measure(&run, record)).await,
             Name::T21 => Box::pin(proofs::measure(&run, record)).await,
             Name::T22 => Box::pin(old_versions::measure(&run, record, arguments.trial)).await,
+            Name::T23 => Box::pin(yielding::measure(&run, record, arguments.trial)).await,
         })?;
         print_results(&record);
         all_passed &= record.passed();

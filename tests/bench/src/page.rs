@@ -19,7 +19,7 @@ script with no delay between steps. With fewer than 20 runs, p95 is the worst ru
 ";
 
 /// Each benchmark's goal number, its name in `cargo xtask bench`, and its heading.
-const BENCHMARKS: [(&str, &str, &str); 20] = [
+const BENCHMARKS: [(&str, &str, &str); 21] = [
     ("T1", "bootstrap", "Bootstrap"),
     ("T2", "replace", "Member replacement"),
     ("T3", "failure-detection", "Failure detection"),
@@ -40,6 +40,7 @@ const BENCHMARKS: [(&str, &str, &str); 20] = [
     ("T20", "names", "Members by name"),
     ("T21", "proofs", "Proved backups"),
     ("T22", "old-versions", "Old versions"),
+    ("T23", "yielding", "Backups on a slow disk"),
 ];
 
 /// Suffixes of the series that only the raw samples show. The page gives a restore's time to the first write.

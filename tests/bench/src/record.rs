@@ -89,6 +89,11 @@ impl Series {
         Some(if sorted.len().is_multiple_of(2) { f64::midpoint(sorted[half - 1], upper) } else { upper })
     }
 
+    /// Returns the value that nine samples of ten do not exceed.
+    pub(crate) fn p90(&self) -> Option<f64> {
+        self.percentile(90)
+    }
+
     /// Returns the nearest-rank 95th percentile, which is the maximum if there are fewer than 20 samples.
     pub(crate) fn p95(&self) -> Option<f64> {
         self.percentile(95)

@@ -35,7 +35,8 @@ const UPLOAD_SAMPLE_TIME: Duration = Duration::from_mins(1);
 
 pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
     record.what = format!(
-        "Snapshot: three nodes with a directory store; the leader takes it, and {} small writes a second. Runs alternate \
+        "Snapshot: three nodes with a directory store; the leader takes it, once beside {} small writes a second for \
+        the put p99, and once idle for the times, because e2d yields to writers. Runs alternate \
         between etcdctl snapshot save followed by zstd -1, and `e2d snapshot save` until the upload \
         completes. Read-back verification, which only e2d does, is listed separately. CPU time excludes \
         etcd. Put p99 covers the snapshot, or the {} s before it. The hourly upload is one snapshot plus \
@@ -133,16 +134,20 @@ async fn measure_size(run: &Run, record: &mut Record, megabytes: u64) -> Result<
         for is_ours in [turn % 2 == 0, turn % 2 != 0] {
             settle().await?;
             if is_ours {
-                let (taken, writes) =
+                let (_, writes) =
                     with_write_load(&address, Box::pin(take_snapshot(&mut cluster, leader, data))).await?;
+                settle().await?;
+                let taken = Box::pin(take_snapshot(&mut cluster, leader, data)).await?;
                 own.add(taken.stored);
                 own.writes.add(writes, "");
                 verified.add(taken.verified);
                 memory.add(taken.peak_mb, format!("{} MB before", format_number(taken.before_mb)));
                 stored_bytes = taken.reply.stored_bytes;
             } else {
-                let (cost, writes) =
-                    with_write_load(&address, take_baseline_snapshot(&cluster, leader, &run.binaries)).await?;
+                let by_hand = || take_baseline_snapshot(&cluster, leader, &run.binaries);
+                let (_, writes) = with_write_load(&address, by_hand()).await?;
+                settle().await?;
+                let cost = by_hand().await?;
                 baseline.add(cost);
                 baseline.writes.add(writes, "");
             }

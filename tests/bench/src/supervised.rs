@@ -143,7 +143,7 @@ impl<'a> Supervised<'a> {
     /// Starts plain etcd on every member's machine. From then on, [`Self::start`] starts an agent.
     pub(crate) fn start_plain_etcd(&mut self) -> Result<()> {
         for n in self.members() {
-            let dir = self.machines.dir().join(format!("etcd{n}"));
+            let dir = self.machines.plain_data_dir(n);
             let mut etcd = plain::etcd_command(&self.machines, self.binaries, n);
             etcd.args(["--name", &format!("n{n}"), "--data-dir", dir.as_str()]);
             etcd.args(["--initial-cluster", &plain::initial_cluster(&self.machines, &self.members())]);

@@ -99,6 +99,10 @@ pub(super) const BENCHMARKS: &[Benchmark] = &[
         parts: &[Iproute2, Nftables, Etcd36, Part::Minio],
         ..goal("old-versions", "T22", "a restore as of a time, and a bootstrap in a new bucket; needs --previous")
     },
+    Benchmark {
+        parts: &[Iproute2, Nftables, Etcd36, Part::Nbdkit],
+        ..goal("yielding", "T23", "what a snapshot and a drill cost etcd's clients on a disk like gp3")
+    },
     example("backup-throughput", "e2d-backup", "throughput", "writing and reading a snapshot, without etcd"),
     example("backup-polling", "e2d-backup", "polling", "polling a backup store, with and without the cache"),
     example("gossip-detection", "e2d-gossip", "detection", "failure detection in virtual time"),
