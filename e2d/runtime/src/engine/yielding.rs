@@ -6,7 +6,7 @@ use e2d_etcd::client::{Client, Consistency};
 use e2d_pace::{Pace, Probe};
 use std::convert::Infallible;
 use std::time::Duration;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep, sleep_until, timeout};
 use tokio_util::task::AbortOnDropHandle;
 
 const PROBE_INTERVAL: Duration = Duration::from_millis(20);
@@ -57,8 +57,12 @@ impl Job {
 
 async fn probe(etcd: &Client, pace: &Pace) -> Infallible {
     let mut last_revision = None;
+    let mut started = Instant::now();
     loop {
-        let started = Instant::now();
+        // Waiting first spares etcd the probes of a job that has nothing to read, as most of a standby's comparisons do.
+        sleep_until(started + PROBE_INTERVAL).await;
+        started = Instant::now();
+
         let mut read = std::pin::pin!(etcd.revision(Consistency::Linearizable));
         let answer = loop {
             match timeout(PROBE_INTERVAL, &mut read).await {
@@ -74,8 +78,6 @@ async fn probe(etcd: &Client, pace: &Pace) -> Infallible {
         };
         let has_writes = last_revision.replace(revision).is_some_and(|last| last != revision);
         pace.observe(Probe::Answered { latency: started.elapsed(), has_writes });
-
-        sleep(PROBE_INTERVAL.saturating_sub(started.elapsed())).await;
     }
 }
 
