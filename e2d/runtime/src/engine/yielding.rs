@@ -21,7 +21,7 @@ pub enum Job {
     /// Also the verification of a snapshot, and an export.
     Snapshot,
     Drill,
-    /// A standby agent's scan of etcd.
+    /// A scan of etcd's keys, for a standby agent or a drill.
     Proof,
 }
 

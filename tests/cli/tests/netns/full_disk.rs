@@ -6,7 +6,7 @@ use camino::{Utf8Path, Utf8PathBuf};
 use e2d_testkit::{EtcdVersion, Process, wait_for};
 use e2d_tests_cli::CommandOutput;
 use serde_json::Value;
-use std::io::{Read as _, Write as _};
+use std::io::Write as _;
 
 /// A node whose state directory (`<data-dir>/e2d`) is a small tmpfs in its own mount namespace. Its backup store is on
 /// another file system.
@@ -110,15 +110,6 @@ fn unverified_snapshot_is_verified_before_another_is_taken() -> Result<()> {
     fixture.machine.passed(&log_gate().allow("action failed", because).allow("InsufficientDiskSpace", because))
 }
 
-fn metrics(machine: &Machine) -> Result<String> {
-    let mut stream = machine.namespace().inside(|| std::net::TcpStream::connect("127.0.0.1:7982"))??;
-    stream.write_all(b"GET /metrics HTTP/1.0\r\n\r\n")?;
-
-    let mut response = String::new();
-    stream.read_to_string(&mut response)?;
-    Ok(response)
-}
-
 /// S19 S21: the status, the metrics and `doctor` agree that a drill would not fit, and it runs there once it does.
 #[test]
 fn scratch_disk_that_is_too_small_for_a_drill_is_reported_until_it_grows() -> Result<()> {
@@ -137,7 +128,7 @@ fn scratch_disk_that_is_too_small_for_a_drill_is_reported_until_it_grows() -> Re
         status["health"]["reason"] == "InsufficientDiskSpace" && status["degraded"].to_string().contains(&shortage)
     })?;
 
-    let metrics = metrics(&machine)?;
+    let metrics = machine.scrape("/metrics")?;
     ensure!(metrics.contains("e2d_disk_needed_bytes{work=\"drill\"} 268"), "{metrics}");
     ensure!(metrics.contains("e2d_disk_free_bytes{work=\"drill\"} 10"), "{metrics}");
 

@@ -8,6 +8,7 @@ use e2d_testkit::{
 };
 use e2d_tests_cli::CommandOutput;
 use serde_json::Value;
+use std::io::Write as _;
 use std::process::Command;
 use std::time::Duration;
 
@@ -138,6 +139,13 @@ impl Machine {
 
         let script = format!("{hosts}\n{variables}exec {}/etcdctl {arguments}", self.etcd);
         run_command(self.command("unshare").args(["--mount", "sh", "-c", &script]))
+    }
+
+    /// Returns the response of the node's metrics listener.
+    pub(crate) fn scrape(&self, path: &str) -> Result<String> {
+        let mut stream = self.namespace().inside(|| std::net::TcpStream::connect("127.0.0.1:7982"))??;
+        write!(stream, "GET {path} HTTP/1.0\r\n\r\n")?;
+        Ok(std::io::read_to_string(stream)?)
     }
 
     /// Ends the test, and fails if the logs contain a warning or error that `gate` does not allow.

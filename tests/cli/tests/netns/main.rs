@@ -6,6 +6,7 @@ mod daemon_discovery;
 mod first_hour;
 mod full_disk;
 mod host_errors;
+mod large_drill;
 mod machine;
 mod readme;
 mod restoring;

@@ -19,6 +19,16 @@ const LIMIT_FACTOR: usize = 4;
 
 pub(super) async fn all_keys(client: &Client, revision: Revision) -> Result<KeyIndex, CallError> {
     let mut index = KeyIndex::default();
+    for_each_key(client, revision, |key, record| index.put(key, record)).await?;
+    Ok(index)
+}
+
+/// Passes each key and its encoded `mvccpb.KeyValue` to `visit`, in key order. The member must have applied `revision`.
+pub(crate) async fn for_each_key(
+    client: &Client,
+    revision: Revision,
+    mut visit: impl FnMut(&[u8], &[u8]),
+) -> Result<(), CallError> {
     let mut next = Some(Page::first());
     let mut record = Vec::new();
 
@@ -36,7 +46,7 @@ pub(super) async fn all_keys(client: &Client, revision: Revision) -> Result<KeyI
         for key_value in &response.0.kvs {
             record.clear();
             key_value.encode_raw(&mut record);
-            index.put(&key_value.key, &record);
+            visit(&key_value.key, &record);
             bytes += record.len();
         }
 
@@ -44,7 +54,7 @@ pub(super) async fn all_keys(client: &Client, revision: Revision) -> Result<KeyI
         next = page.next(&keys, bytes, response.more());
         e2d_pace::spend(bytes).await;
     }
-    Ok(index)
+    Ok(())
 }
 
 /// The request for up to `limit` keys from `start` on that have `prefix`.

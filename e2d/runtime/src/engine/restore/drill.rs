@@ -7,7 +7,9 @@
 //! A drill that fails because of disk space, a missing binary or a store outage is inconclusive, and is not recorded.
 
 use crate::code::Code;
+use crate::engine::live_checksums::scan;
 use crate::engine::restore::{Backup, Purpose, RestoreBackupError, milliseconds, standalone_launch};
+use crate::engine::yielding::Job;
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_agent::drill::{Votes, members_to_ask};
 use e2d_backup::delta::ReplayError;
@@ -19,8 +21,7 @@ use e2d_etcd::programs::{Program, RestorePrograms};
 use e2d_etcd::restore::RestoreError;
 use e2d_etcd::scratch::{Scratch, ScratchError};
 use e2d_support::error::chain;
-use etcd_client::{GetOptions, Txn, TxnOp};
-use prost::Message as _;
+use etcd_client::{Txn, TxnOp};
 use std::fs::{File, TryLockError};
 use std::io;
 use std::num::NonZeroU64;
@@ -33,9 +34,9 @@ pub(crate) const DRILL_DIR: &str = "drill";
 const HASH_TIMEOUT: Duration = Duration::from_mins(30);
 /// The key that is written to the temporary etcd.
 const PROBE_KEY: &str = "/_e2d/drill";
-/// The limits of one read of keys.
-const PAGE_KEYS: i64 = 4096;
-const PAGE_BYTES: usize = 4 << 20;
+/// A member applies no write while it computes its own hash: half a second for each GB in memory, and far longer if it
+/// must read them from disk. The keys of a larger database are read instead, which blocks nothing.
+const MAX_NATIVE_HASH_BYTES: u64 = 64 << 20;
 /// The maximum length of a recorded failure reason, in characters.
 const MAX_REASON_CHARS: usize = 500;
 /// Error texts which show that the host, not the backup, caused a failure.
@@ -145,19 +146,25 @@ impl ClusterHash {
 
     /// Returns a hash that a drill with this release of etcd can reproduce. For another release, it reads all keys.
     pub(crate) async fn for_release(client: &Client, revision: Revision, version: &str) -> Result<Self, DrillError> {
-        let failed = |source| DrillError::Cluster { revision, source };
-        if client.status().await.map_err(failed)?.version == version {
-            return Self::fetch(client, revision).await;
-        }
-        digest_keys(client, revision).await.map(Self::Keys).map_err(failed)
+        Self::read(client, revision, Some(version)).await.map_err(|source| DrillError::Cluster { revision, source })
     }
 
     /// Fetches the hash from one member.
     pub async fn fetch(client: &Client, revision: Revision) -> Result<Self, DrillError> {
-        let failed = |source| DrillError::Cluster { revision, source };
+        Self::read(client, revision, None).await.map_err(|source| DrillError::Cluster { revision, source })
+    }
+
+    async fn read(client: &Client, revision: Revision, drill_version: Option<&str>) -> Result<Self, CallError> {
         // After a linearizable read, this member has applied every revision that the backup store can contain.
-        client.revision(Consistency::Linearizable).await.map_err(failed)?;
-        let (version, hash) = client.with_timeout(HASH_TIMEOUT).comparable_hash(revision).await.map_err(failed)?;
+        client.revision(Consistency::Linearizable).await?;
+
+        let status = client.status().await?;
+        let is_other_release = drill_version.is_some_and(|version| version != status.version);
+        if is_other_release || status.database_bytes > MAX_NATIVE_HASH_BYTES {
+            return Job::Proof.run(Some(client.clone()), digest_keys(client, revision)).await.map(Self::Keys);
+        }
+
+        let (version, hash) = client.with_timeout(HASH_TIMEOUT).comparable_hash(revision).await?;
         Ok(Self::Native { version, hash })
     }
 }
@@ -273,31 +280,10 @@ async fn hash_differs(client: &Client, expected: &KvHash, revision: Revision) ->
 async fn digest_keys(client: &Client, revision: Revision) -> Result<Digest, CallError> {
     let client = client.with_timeout(HASH_TIMEOUT);
     let mut digest = Digest::of(&[]);
-    let mut start = vec![0];
-    let mut limit = 1;
 
-    loop {
-        let options = GetOptions::new().with_from_key().with_revision(revision.0).with_limit(limit);
-        let max_bytes = if limit == 1 { usize::MAX } else { PAGE_BYTES };
-        let Some(page) = client.range(&start, options, max_bytes).await? else {
-            limit = 1;
-            continue;
-        };
-
-        for entry in &page.0.kvs {
-            digest = Digest::of(&[digest.0, Digest::of(&entry.encode_to_vec()).0].concat());
-        }
-        e2d_pace::spend(page.0.encoded_len()).await;
-
-        match page.kvs().last() {
-            Some(last) if page.more() => start = [last.key(), &[0]].concat(),
-            _ => return Ok(digest),
-        }
-
-        if page.0.encoded_len() < PAGE_BYTES / 4 {
-            limit = PAGE_KEYS.min(limit * 2);
-        }
-    }
+    let add = |_: &[u8], record: &[u8]| digest = Digest::of(&[digest.0, Digest::of(record).0].concat());
+    Box::pin(scan::for_each_key(&client, revision, add)).await?;
+    Ok(digest)
 }
 
 /// Returns whether the backup itself caused the error, so that a restore on any host would fail too.

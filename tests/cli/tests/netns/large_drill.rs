@@ -1,0 +1,37 @@
+//! A drill of a database that is too large for etcd's own hash, during which etcd applies no write.
+
+use crate::machine::{Machine, log_gate};
+use anyhow::{Result, ensure};
+use e2d_testkit::EtcdVersion;
+
+const HASH_COUNT: &str = "etcd_mvcc_hash_rev_duration_seconds_count";
+
+fn hash_count(machine: &Machine) -> Result<String> {
+    let metrics = machine.scrape("/metrics/etcd")?;
+    let line = metrics.lines().find(|line| line.starts_with(HASH_COUNT));
+    line.map(str::to_owned).ok_or_else(|| anyhow::anyhow!("{HASH_COUNT} is not in {metrics}"))
+}
+
+/// S15
+#[test]
+fn drill_of_a_large_database_compares_its_keys_without_asking_etcd_for_a_hash() -> Result<()> {
+    let machine = Machine::new("large-drill", EtcdVersion::DEFAULT)?;
+    let node = machine.serve(&["--drill-interval=0"])?;
+
+    let value = machine.dir().join("value");
+    fs_err::write(&value, vec![b'x'; 1_400_000])?;
+    for number in 0..50 {
+        machine.etcdctl(&[], &format!("put large/{number} <{value}"))?;
+    }
+    machine.wait_status("the writes to be backed up", |status| {
+        status["store"]["reaches_revision"] == 51 && status["database"]["bytes"].as_u64() > Some(64 << 20)
+    })?;
+    let before = hash_count(&machine)?;
+
+    let report = machine.cli_ok(&["snapshot", "verify", "--drill"])?;
+
+    ensure!(report.contains("the restored data matches the cluster"), "{report}");
+    ensure!(hash_count(&machine)? == before, "the drill asked etcd for its hash");
+    Machine::stop(node)?;
+    machine.passed(&log_gate())
+}
