@@ -106,7 +106,7 @@ impl Engine {
         Arc::new(Self {
             auditor: Arc::new(Auditor::new(store.clone(), keys.clone())),
             checksums: LiveChecksums::default(),
-            scratch_dir: scratch::of_daemon(&site, &state_dir),
+            scratch_dir: crate::node::disk::scratch::of_daemon(&site, &state_dir),
             store,
             keys,
             replica,

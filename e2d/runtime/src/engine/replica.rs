@@ -88,7 +88,7 @@ impl Replicator {
         state_dir: &Utf8Path,
     ) -> Result<Arc<Self>, KeysError> {
         let replica = store::open_replica(&settings.access, state_dir)?;
-        let scratch = super::scratch::of_daemon(site, state_dir);
+        let scratch = crate::node::disk::scratch::of_daemon(site, state_dir);
         let route = Route::new(source, replica, settings.keep.clone(), scratch);
 
         let backup_interval =

@@ -1,21 +1,12 @@
-//! The directory for temporary copies of the database, which are unencrypted (S19).
+//! Prepares and finds the directory for temporary copies of the database, which are unencrypted (S19).
 
 use super::restore::drill::{DrillDir, DrillError};
 use crate::config::SiteConfig;
+use crate::node::disk::scratch::{SUBDIRECTORY, of_daemon};
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_etcd::{datadir, durable};
 use std::io;
 use std::os::unix::fs::MetadataExt as _;
-
-/// e2d's private directory in `--scratch-dir`, which other programs may use too.
-const SUBDIRECTORY: &str = "e2d";
-
-pub(crate) fn of_daemon(site: &SiteConfig, state_dir: &Utf8Path) -> Utf8PathBuf {
-    let Some(configured) = &site.scratch_dir else { return state_dir.to_owned() };
-
-    // A temporary etcd has another working directory.
-    camino::absolute_utf8(configured).unwrap_or_else(|_| configured.clone()).join(SUBDIRECTORY)
-}
 
 /// Returns the directory of the daemon on this machine, if one has created it.
 #[must_use]

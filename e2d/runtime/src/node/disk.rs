@@ -2,6 +2,7 @@
 
 pub(crate) mod files;
 pub(crate) mod mount;
+pub(crate) mod scratch;
 
 use crate::config::store::Location;
 use camino::Utf8Path;

@@ -6,7 +6,7 @@ use crate::config::value::Size;
 use crate::config::{Keys, Network, RunConfig, Security, SiteConfig, etcd_path};
 use crate::engine::Engine;
 use crate::engine::replica::Replicator;
-use crate::engine::restore::drill;
+use crate::node::disk::scratch::DRILL_DIR;
 use crate::node::disk::{RESTORED_DATABASE, SCRATCH, foreign_owner, store_dir};
 use crate::node::key_files::{self, CertificateError, Certificates};
 use crate::status::degraded::Degraded;
@@ -386,7 +386,7 @@ fn is_reserved(inside: &Utf8Path) -> bool {
     match (names.next().as_deref(), names.next().as_deref()) {
         (None | Some("member"), _) => true,
         (Some("e2d"), second) => {
-            matches!(second, None | Some("quarantine" | "restore" | SCRATCH | drill::DRILL_DIR))
+            matches!(second, None | Some("quarantine" | "restore" | SCRATCH | DRILL_DIR))
         }
         _ => false,
     }
@@ -468,7 +468,7 @@ pub fn prepare_state_dir(data_dir: &Utf8Path, store: Option<&Utf8Path>) -> Resul
     let cleared = e2d_etcd::restore::clear_at(data_dir, None)
         .and_then(|()| durable::remove(&state_dir.join(RESTORED_DATABASE)))
         .and_then(|()| durable::remove_tree(&state_dir.join(SCRATCH)))
-        .and_then(|()| durable::remove_tree(&state_dir.join(drill::DRILL_DIR)))
+        .and_then(|()| durable::remove_tree(&state_dir.join(DRILL_DIR)))
         .and_then(|()| e2d_backup::snapshot::remove_stale_temp_files(&state_dir));
     cleared.map_err(|error| {
         let what = format!("failed to clean up an interrupted restore in {state_dir}: {error}");

@@ -10,6 +10,7 @@ use crate::code::Code;
 use crate::engine::live_checksums::scan;
 use crate::engine::restore::{Backup, Purpose, RestoreBackupError, milliseconds, standalone_launch};
 use crate::engine::yielding::Job;
+use crate::node::disk::scratch::DRILL_DIR;
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_agent::drill::{Votes, members_to_ask};
 use e2d_backup::delta::ReplayError;
@@ -28,8 +29,6 @@ use std::num::NonZeroU64;
 use std::sync::atomic::AtomicU64;
 use std::time::{Duration, Instant};
 
-/// The working directory of a drill, in the node's scratch directory.
-pub(crate) const DRILL_DIR: &str = "drill";
 /// The timeout for hashing or compacting a keyspace.
 const HASH_TIMEOUT: Duration = Duration::from_mins(30);
 /// The key that is written to the temporary etcd.

@@ -1,0 +1,16 @@
+//! Where a daemon keeps its temporary copies of the database.
+
+use crate::config::SiteConfig;
+use camino::{Utf8Path, Utf8PathBuf};
+
+/// e2d's private directory in `--scratch-dir`, which other programs may use too.
+pub(crate) const SUBDIRECTORY: &str = "e2d";
+/// The working directory of a drill, in the scratch directory.
+pub(crate) const DRILL_DIR: &str = "drill";
+
+pub(crate) fn of_daemon(site: &SiteConfig, state_dir: &Utf8Path) -> Utf8PathBuf {
+    let Some(configured) = &site.scratch_dir else { return state_dir.to_owned() };
+
+    // A temporary etcd has another working directory.
+    camino::absolute_utf8(configured).unwrap_or_else(|_| configured.clone()).join(SUBDIRECTORY)
+}
