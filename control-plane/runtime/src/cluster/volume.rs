@@ -2,22 +2,22 @@
 
 use super::Cluster;
 use super::components::flags;
-use e2d_core::plan::drill;
 
 const GIB: u64 = 1 << 30;
 /// e2d's default.
 const DEFAULT_QUOTA_BYTES: u64 = 8 * GIB;
 /// An allowance for the operating system, the binaries, container images, logs and etcd's WAL.
 const OTHER_BYTES: u64 = 7 * GIB;
-/// Controllers run etcd 3.5 or later, whose drills all need the same space.
-const ETCD_MINOR: u16 = 5;
+/// What a drill leaves free for etcd.
+const RESERVE_BYTES: u64 = GIB;
 
 impl Cluster {
     /// Describes a root volume that has no space for a restore drill once the database has reached its quota.
     pub fn small_volume(&self) -> Option<String> {
         let quota_bytes = self.etcd_quota_bytes()?;
-        let drill_bytes = drill::disk_bytes(quota_bytes, Some(ETCD_MINOR));
-        let needed_gib = quota_bytes.saturating_add(drill_bytes).saturating_add(OTHER_BYTES).div_ceil(GIB);
+        let drill_bytes = quota_bytes.saturating_add(quota_bytes / 4);
+        let needed_bytes = quota_bytes.saturating_add(drill_bytes).saturating_add(RESERVE_BYTES + OTHER_BYTES);
+        let needed_gib = needed_bytes.div_ceil(GIB);
 
         let size_gib = self.rootfs_size_gb;
         (u64::from(size_gib) < needed_gib).then(|| {
