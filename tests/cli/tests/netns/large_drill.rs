@@ -2,7 +2,7 @@
 
 use crate::machine::{Machine, log_gate};
 use anyhow::{Result, ensure};
-use e2d_testkit::EtcdVersion;
+use e2d_testkit::{EtcdVersion, Parts};
 
 const HASH_COUNT: &str = "etcd_mvcc_hash_rev_duration_seconds_count";
 
@@ -28,7 +28,8 @@ fn drill_of_a_large_database_compares_its_keys_without_asking_etcd_for_a_hash() 
     })?;
     let before = hash_count(&machine)?;
 
-    let report = machine.cli_ok(&["snapshot", "verify", "--drill"])?;
+    let binaries = Parts::locate()?.etcd(EtcdVersion::DEFAULT)?;
+    let report = machine.cli_ok(&["snapshot", "verify", "--drill", "--etcd-bin-dir", binaries.as_str()])?;
 
     ensure!(report.contains("the restored data matches the cluster"), "{report}");
     ensure!(hash_count(&machine)? == before, "the drill asked etcd for its hash");
