@@ -12,6 +12,7 @@ mod histories;
 mod import;
 mod list;
 mod local_etcd;
+mod policy;
 mod progress;
 mod prune;
 mod rewrap;
@@ -45,9 +46,11 @@ use e2d_runtime::config::store::Location;
 use e2d_runtime::config::{self, InvalidConfigError, RawConfig, SiteConfig};
 use e2d_runtime::engine::scratch;
 use e2d_runtime::engine::yielding::Job;
+use e2d_runtime::node::disk::retention;
 use e2d_runtime::proto::StatusReply;
 use e2d_terminal::conventions::Flags as _;
 use local_etcd::beside_local_etcd;
+use policy::Policy;
 use std::ffi::OsString;
 use std::str::FromStr;
 use tokio::signal::unix::{SignalKind, signal};
@@ -131,8 +134,23 @@ impl StoreArgs {
         given_flags(flags)
     }
 
-    /// Resolves the node's configuration. If no backup store is specified, uses that of the running daemon.
+    /// Resolves the node's configuration. If no backup store or retention policy is specified, uses the daemon's.
     pub(super) async fn site(&self) -> Result<SiteConfig, Failure> {
+        Ok(self.site_and_policy().await?.0)
+    }
+
+    async fn site_and_policy(&self) -> Result<(SiteConfig, Policy), Failure> {
+        let site = self.site_with_store().await?;
+
+        let saved = self.site.socket_path(&site).parent().and_then(retention::load);
+        let of_store = saved.filter(|saved| super::doctor::settings::is_same(&saved.store, &site.store));
+        let is_flag = self.snapshot_keep.is_some() || self.snapshot_retention_time.is_some();
+        let policy = Policy::choose(site.keep.clone(), is_flag, of_store.map(|saved| saved.rules));
+
+        Ok((SiteConfig { keep: policy.rules().clone(), ..site }, policy))
+    }
+
+    async fn site_with_store(&self) -> Result<SiteConfig, Failure> {
         let environment: Vec<_> = std::env::vars_os().collect();
         let flags: Vec<_> = self.site.flags().into_iter().chain(self.flags()).collect();
         let is_named = is_store_named(&flags, &environment)?;
@@ -233,7 +251,8 @@ impl SnapshotArgs {
 
         until_interrupted(async {
             // The node's settings, including its backup store and master keys.
-            let site = self.verb.as_of().apply(self.store.site().await?);
+            let (site, policy) = self.store.site_and_policy().await?;
+            let site = self.verb.as_of().apply(site);
 
             match &self.verb {
                 SnapshotVerb::Save(args) => match &args.file {
@@ -274,7 +293,7 @@ impl SnapshotArgs {
                     import::import(&site, source.as_deref(), old_ca_key.as_deref(), self.output).await
                 }
                 SnapshotVerb::Prune(args) => {
-                    prune::prune(&site, args.delete, args.yes, args.dry_run, self.output).await
+                    prune::prune(&site, &policy, args.delete, args.yes, args.dry_run, self.output).await
                 }
                 SnapshotVerb::Rewrap(_) => Box::pin(rewrap::rewrap_all(&self.store.site, site, self.output)).await,
                 SnapshotVerb::Copy(args) => Box::pin(args.copy(&self.store.site, &site, self.output)).await,

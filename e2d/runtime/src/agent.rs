@@ -184,6 +184,9 @@ async fn listen(context: &Context, service: AdminService) -> Result<(), Failure>
                 .reason(Code::ListenFailed)
         })?;
     tokio::spawn(socket);
+
+    // Only now, because the socket shows that no other process uses the state directory.
+    crate::node::disk::retention::save(&config.site, &context.engine.state_dir);
     Ok(())
 }
 

@@ -3,9 +3,10 @@
 use super::catalog::{Catalog, store_failure};
 use super::delete_branch;
 use super::delete_epoch::{self, DeleteEpoch};
+use super::policy::Policy;
 use crate::code::{Code, CoreCode};
 use crate::exit::{Exit, Failure};
-use crate::output::{Format, json, print};
+use crate::output::{Format, json, note, print};
 use e2d_backup::store::StoreError;
 use e2d_backup::{branches, retention};
 use e2d_core::base::id::Epoch;
@@ -42,6 +43,7 @@ struct Preview {
 /// With neither `yes` nor `dry_run`, fails after the list if there is anything to delete.
 pub(super) async fn prune(
     site: &SiteConfig,
+    policy: &Policy,
     delete: DeleteEpoch,
     yes: bool,
     dry_run: bool,
@@ -64,7 +66,10 @@ pub(super) async fn prune(
             delete_epoch::find(&catalog, epoch).await
         }
         (None, Some(branch)) => Ok(delete_branch::find(&catalog, BranchId(branch)).await?),
-        (None, None) => retention::find(&*catalog.store, &catalog.contents, lineage, now, &site.keep).await,
+        (None, None) => {
+            policy.remark().inspect(|remark| note(remark));
+            retention::find(&*catalog.store, &catalog.contents, lineage, now, policy.rules()).await
+        }
     };
     let expired = expired.map_err(|error| store_failure(error, PruneError::Find, hint))?;
 

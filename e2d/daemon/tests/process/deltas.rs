@@ -347,6 +347,21 @@ async fn compaction_breaks_the_delta_chain_and_a_new_one_starts() -> Result<()> 
     cluster.finish(&base_log_gate().allow(message, "history was compacted before it was backed up"))
 }
 
+/// S14
+#[test]
+fn prune_uses_the_policy_that_the_daemon_got_as_a_flag() -> Result<()> {
+    let mut cluster = Cluster::new("prune-policy", EtcdVersion::V3_6, 1)?;
+    cluster.serve_with(&["--snapshot-keep", "90d"])?;
+    cluster.wait_status(0, "a snapshot", |status| status["store"]["archives"] == 1)?;
+
+    let (_, without_flag) = cluster.outputs(0, &["snapshot", "prune", "--dry-run"])?;
+    let (_, with_flag) = cluster.outputs(0, &["snapshot", "prune", "--dry-run", "--snapshot-keep", "7d"])?;
+
+    ensure!(without_flag.contains("policy, 90d"), "{without_flag}");
+    ensure!(!with_flag.contains("90d"), "{with_flag}");
+    cluster.finish(&base_log_gate())
+}
+
 mod slow {
     use super::*;
 

@@ -18,6 +18,14 @@ pub(super) fn setting(key: &Decl, text: &str, origin: &Origin) -> Option<Warning
         });
     }
 
+    let is_policy = key.name == keys::SNAPSHOT_KEEP.decl.name;
+    if is_policy && (keys::SNAPSHOT_KEEP.parse)(text).is_ok_and(|rules| rules.keep_all_age().is_zero()) {
+        return Some(Warning {
+            message: format!("{} = {} ({origin}) leaves no point-in-time window", key.name, display_value(key, text)),
+            hint: "begin with a tier that has no interval, such as `24h` in `24h,14d/1d`".into(),
+        });
+    }
+
     let is_store = key.name == keys::SNAPSHOT_URL.decl.name;
     let (problem, fix) = match stray::find(text) {
         Some(stray) => (stray.to_string(), stray.fix()),

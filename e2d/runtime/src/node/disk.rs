@@ -2,6 +2,7 @@
 
 pub(crate) mod files;
 pub(crate) mod mount;
+pub mod retention;
 pub(crate) mod scratch;
 
 use crate::config::store::Location;

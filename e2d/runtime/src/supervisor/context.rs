@@ -7,7 +7,7 @@ use crate::config::{Keys, Network, RunConfig, Security, SiteConfig, etcd_path};
 use crate::engine::Engine;
 use crate::engine::replica::Replicator;
 use crate::node::disk::scratch::DRILL_DIR;
-use crate::node::disk::{RESTORED_DATABASE, SCRATCH, foreign_owner, store_dir};
+use crate::node::disk::{RESTORED_DATABASE, SCRATCH, foreign_owner, retention, store_dir};
 use crate::node::key_files::{self, CertificateError, Certificates};
 use crate::status::degraded::Degraded;
 use crate::status::proof::Proof;
@@ -142,6 +142,7 @@ impl Context {
         let (state_dir, lock) = prepare_state_dir(&data_dir, store_path.as_deref())?;
         prepare_scratch_dir(&config.site)?;
         name::save(config.label.as_ref(), &state_dir);
+        retention::save(&config.site, &state_dir);
 
         let engine = store.clone().map(|store| {
             let primary = KeyedStore { store, keys: backup_keys.clone() };
