@@ -4,7 +4,7 @@ use super::degraded::Degraded;
 use super::metrics::PublishedState;
 use crate::config::store::Location;
 use crate::config::{AgentConfig, RunConfig, Schedule, SiteConfig};
-use crate::node::disk::scratch::{self, DRILL_DIR};
+use crate::node::disk::scratch::{self, DRILL_DIR, fitting_bytes};
 use crate::proto::StatusReply;
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_core::base::code::Code;
@@ -35,6 +35,8 @@ pub(crate) struct Database {
     pub(crate) file_bytes: u64,
     pub(crate) used_bytes: u64,
     pub(crate) etcd_minor: Option<u16>,
+    /// Whether a drill compacts it into a second file.
+    pub(crate) is_near_quota: bool,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -67,13 +69,17 @@ impl Work {
     }
 
     fn needed_bytes(self, database: Database, file_system_bytes: u64) -> u64 {
-        let Database { file_bytes, used_bytes, etcd_minor } = database;
+        let Database { file_bytes, used_bytes, etcd_minor, is_near_quota } = database;
         let reserved_bytes = MAX_RESERVE_BYTES.min(file_system_bytes / 10);
 
         match self {
             // The verification's copy has the keys without their values.
             Self::Snapshot => reserved_bytes.saturating_add(file_bytes / 4),
-            Self::Drill => drill::disk_bytes(file_bytes, etcd_minor).max(reserved_bytes.saturating_add(file_bytes)),
+            Self::Drill => {
+                let copy_bytes = if is_near_quota { used_bytes } else { 0 };
+                let written_bytes = file_bytes.saturating_add(copy_bytes);
+                drill::disk_bytes(file_bytes, etcd_minor).max(reserved_bytes.saturating_add(written_bytes))
+            }
             Self::Defragmentation => reserved_bytes.saturating_add(used_bytes),
         }
     }
@@ -83,7 +89,8 @@ impl Database {
     pub(crate) fn of(status: &StatusReply) -> Option<Self> {
         let database = status.database.as_ref()?;
         let etcd_minor = status.etcd_version.split('.').nth(1).and_then(|minor| minor.parse().ok());
-        Some(Self { file_bytes: database.bytes, used_bytes: database.used_bytes, etcd_minor })
+        let is_near_quota = database.quota_bytes > 0 && database.bytes > fitting_bytes(database.quota_bytes);
+        Some(Self { file_bytes: database.bytes, used_bytes: database.used_bytes, etcd_minor, is_near_quota })
     }
 }
 
@@ -200,18 +207,20 @@ mod tests {
 
     #[test]
     fn needs_grow_with_the_database_and_include_the_reserve() {
-        let database = Database { file_bytes: 8 * GIB, used_bytes: 6 * GIB, etcd_minor: Some(6) };
+        let database = Database { file_bytes: 8 * GIB, used_bytes: 6 * GIB, etcd_minor: Some(6), is_near_quota: false };
         let needed_gib = |work: Work, database| work.needed_bytes(database, 100 * GIB) / GIB;
 
         assert_eq!(needed_gib(Work::Snapshot, database), 3);
         assert_eq!(needed_gib(Work::Drill, database), 11);
+        assert_eq!(needed_gib(Work::Drill, Database { is_near_quota: true, ..database }), 15);
         assert_eq!(needed_gib(Work::Defragmentation, database), 7);
         assert_eq!(needed_gib(Work::Drill, Database { etcd_minor: Some(4), ..database }), 24);
     }
 
     #[test]
     fn a_small_database_can_be_drilled_on_a_volume_of_one_gib() {
-        let database = Database { file_bytes: 100 << 20, used_bytes: 100 << 20, etcd_minor: Some(6) };
+        let database =
+            Database { file_bytes: 100 << 20, used_bytes: 100 << 20, etcd_minor: Some(6), is_near_quota: false };
 
         assert_eq!(Work::Drill.needed_bytes(database, GIB), 381 << 20);
     }

@@ -15,11 +15,12 @@ pub(super) fn of_node(checks: &mut Checks, config: &RunConfig, status: Option<&S
     let disks = Disks::of_node(config);
     let database = status.and_then(Database::of).unwrap_or_else(|| {
         let file_bytes = config.site.data_dir.join(DATABASE).metadata().map_or(0, |file| file.len());
-        Database { file_bytes, used_bytes: file_bytes, etcd_minor: Some(USUAL_MINOR) }
+        Database { file_bytes, used_bytes: file_bytes, etcd_minor: Some(USUAL_MINOR), is_near_quota: false }
     });
 
     let quota_bytes = config.etcd.quota_bytes;
-    let full = Database { file_bytes: quota_bytes, used_bytes: quota_bytes, ..database };
+    // A volume is sized for a drill with one copy. The status reports when the second one would not fit.
+    let full = Database { file_bytes: quota_bytes, used_bytes: quota_bytes, is_near_quota: false, ..database };
     let needs = disks.needs(database);
     match too_small_for(&disks.needs(full), full).filter(|_| needs.iter().all(Need::is_met)) {
         Some(detail) => {
@@ -72,7 +73,8 @@ mod tests {
     use crate::status::space::FileSystem;
 
     const GIB: u64 = 1 << 30;
-    const FULL: Database = Database { file_bytes: 8 * GIB, used_bytes: 8 * GIB, etcd_minor: Some(6) };
+    const FULL: Database =
+        Database { file_bytes: 8 * GIB, used_bytes: 8 * GIB, etcd_minor: Some(6), is_near_quota: false };
 
     fn need(work: Work, needed_gib: u64, device: u64, size_gib: u64) -> Need {
         let file_system = FileSystem { device, size_bytes: size_gib * GIB, free_bytes: size_gib * GIB };

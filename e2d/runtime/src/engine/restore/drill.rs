@@ -182,8 +182,8 @@ impl Original<'_> {
             Some(ClusterHash::Keys(_)) | None => Compaction::Full,
         };
 
-        // The temporary etcd's own compaction takes new pages before it frees any.
-        let fitting_bytes = self.quota_bytes.map_or(u64::MAX, |quota| quota.get() / 4 * 3);
+        let fitting_bytes =
+            self.quota_bytes.map_or(u64::MAX, |quota| crate::node::disk::scratch::fitting_bytes(quota.get()));
         Purpose::Drill { compaction, fitting_bytes }
     }
 }

@@ -14,3 +14,9 @@ pub(crate) fn of_daemon(site: &SiteConfig, state_dir: &Utf8Path) -> Utf8PathBuf 
     // A temporary etcd has another working directory.
     camino::absolute_utf8(configured).unwrap_or_else(|_| configured.clone()).join(SUBDIRECTORY)
 }
+
+/// Returns the size up to which a drill needs no second copy of the database. The temporary etcd's own compaction takes
+/// new pages before it frees any, so a larger one is compacted beforehand.
+pub(crate) fn fitting_bytes(quota_bytes: u64) -> u64 {
+    quota_bytes / 4 * 3
+}
