@@ -19,6 +19,7 @@ pub enum Code {
     InternalError,
     ReexecFailed,
     ListenFailed,
+    AddressLost,
     DataDirLocked,
     DataDiskMissing,
     ScratchDirUnusable,

@@ -4,6 +4,7 @@
 //! plan. `apply` runs one action at a time on each of the plan's tracks, and reports the outcome as an event. State
 //! that justifies an action is persisted before the action starts.
 
+mod address;
 mod apply;
 mod context;
 mod convert;
@@ -146,6 +147,7 @@ async fn serve(config: RunConfig, signals: signals::Signals) -> Result<AfterLoop
     };
     let listeners = listen(&context, service.clone()).await?;
     tasks.spawn(renewal::watch_files(context.clone(), events.clone()));
+    tasks.spawn(address::watch(context.clone(), events.clone()));
 
     let gossip = gossip::GossipHandle::new(context.clone(), events.clone(), tasks.clone(), service);
     let reconciler = Reconciler::new(context, files, executor, observers, gossip, state_sender);
@@ -264,20 +266,32 @@ fn listen_failed(error: impl std::error::Error + Send + Sync + 'static, flag: &s
 
 const FILES_HINT: &str = "state files are in e2d/ in the data directory; if a newer e2d wrote them, upgrade e2d";
 
-/// Forwards operator requests to the reconciler, checking the bucket's lifecycle rules before a pause.
+/// Forwards operator requests to the reconciler, unless something that the planner does not observe forbids them.
 async fn forward_requests(
     context: Arc<Context>,
     mut requests: mpsc::Receiver<admin::request::Request>,
     events: mpsc::Sender<Event>,
 ) {
     while let Some(request) = requests.recv().await {
-        if matches!(request.order, Operation::End { will: RequestKind::Pause, force: false, .. })
-            && let Some(engine) = &context.engine
-            && let Some(why) = bucket_rules::veto_pause(engine).await
-        {
-            let _ = request.answer.send(Err(RequestError::Refused(why).with_reason(Code::LifecycleRuleDangerous)));
+        if let Some((why, code)) = veto(&context, &request.order).await {
+            let _ = request.answer.send(Err(RequestError::Refused(why).with_reason(code)));
         } else if events.send(Event::Request(request)).await.is_err() {
             return;
         }
+    }
+}
+
+async fn veto(context: &Context, operation: &Operation) -> Option<(String, Code)> {
+    match operation {
+        Operation::End { will: RequestKind::Pause, force: false, .. } => {
+            let why = bucket_rules::veto_pause(context.engine.as_ref()?).await?;
+            Some((why, Code::LifecycleRuleDangerous))
+        }
+        // The other members only look lost from here.
+        Operation::End { will: RequestKind::Recover, .. } => {
+            let why = context.degraded.messages(Code::AddressLost).pop()?;
+            Some((why, Code::AddressLost))
+        }
+        _ => None,
     }
 }

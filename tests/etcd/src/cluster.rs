@@ -295,7 +295,9 @@ impl Cluster {
             // Debian's etcd 3.4 has no `etcdutl`, so restores use the one from a newer version.
             run.env("PATH", format!("{}:/usr/bin:/bin", Parts::locate()?.etcd(EtcdVersion::DEFAULT)?));
         }
-        run.args(["run", "--log-format", "json", "--host", &address(n)])
+        let host = (self.setup.host == crate::setup::Host::Flag).then(|| format!("--host={}", address(n)));
+        run.args(["run", "--log-format", "json"])
+            .args(host)
             .args(["--required-cluster-size", &self.setup.size_flag.to_string(), "--bootstrap-addrs", &peers.join(",")])
             .args(["--snapshot-url", &machine.store])
             .args(["--health-check-timeout", &self.setup.health_check_timeout])

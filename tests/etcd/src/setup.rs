@@ -35,6 +35,7 @@ pub struct Setup {
     pub(crate) tls: bool,
     pub(crate) ca_key: Option<Utf8PathBuf>,
     pub(crate) uses_hostnames: bool,
+    pub(crate) host: Host,
     pub(crate) health_check_timeout: String,
     pub(crate) snapshot_interval: String,
     pub(crate) spares: u8,
@@ -53,6 +54,7 @@ impl Setup {
             tls: false,
             ca_key: None,
             uses_hostnames: false,
+            host: Host::Flag,
             health_check_timeout: "10s".to_owned(),
             snapshot_interval: "2s".to_owned(),
             spares: 0,
@@ -93,6 +95,12 @@ impl Setup {
         Self { uses_hostnames: true, ..self }
     }
 
+    /// Leaves `--host` unset.
+    #[must_use]
+    pub fn with_detected_hosts(self) -> Self {
+        Self { host: Host::Detected, ..self }
+    }
+
     /// Adds machines that are not in `--bootstrap-addrs`, for use as untrusted nodes or clones.
     #[must_use]
     pub fn spares(self, spares: u8) -> Self {
@@ -123,4 +131,11 @@ impl Setup {
         let members = cluster.wait_healthy("after bootstrap")?;
         Ok((cluster, members))
     }
+}
+
+/// How a node learns its address.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Host {
+    Flag,
+    Detected,
 }

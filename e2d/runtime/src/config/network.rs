@@ -79,6 +79,8 @@ pub(super) struct Identification {
     pub(super) name: Option<String>,
     /// `--gossip-pool`.
     pub(super) pool: Option<String>,
+    /// Whether `--host` is unset.
+    pub(super) is_host_detected: bool,
 }
 
 /// How metrics are served.
@@ -160,6 +162,11 @@ impl Network {
     /// Returns the DNS name in this member's URLs, if it has one.
     pub(crate) fn name(&self) -> Option<&str> {
         self.identification.name.as_deref()
+    }
+
+    /// Returns whether a restart at another address continues as the same member.
+    pub(crate) fn follows_address(&self) -> bool {
+        self.name().is_some() && self.identification.is_host_detected
     }
 
     pub(crate) fn gossip_pool(&self) -> Option<&str> {

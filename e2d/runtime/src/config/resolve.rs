@@ -171,6 +171,7 @@ impl DraftConfig {
         default_route: impl FnOnce() -> Result<IpAddr, RouteError>,
     ) -> Result<RunConfig, InvalidConfigError> {
         let must_be_reachable = self.must_be_reachable();
+        let identification = Identification { is_host_detected: self.host.is_none(), ..self.identification };
         let (host, host_origin) = match self.host {
             Some(configured) => configured,
             None if !must_be_reachable => (IpAddr::V4(Ipv4Addr::LOCALHOST), Origin::Default),
@@ -188,7 +189,7 @@ impl DraftConfig {
             Listener { service, ip_source, address: listen.resolve(host) }
         });
         let probe = self.probe.map(|listen| listen.resolve(host));
-        let network = Network::new(host, &listeners, probe, self.keys, self.insecure, self.identification)
+        let network = Network::new(host, &listeners, probe, self.keys, self.insecure, identification)
             .map_err(|problems| InvalidConfigError { problems })?;
 
         Ok(RunConfig {

@@ -8,7 +8,7 @@ use std::fmt::Display;
 use std::sync::{Mutex, PoisonError};
 
 /// Returns the reason codes of all conditions, which are the labels of `e2d_degraded`.
-pub(crate) fn reasons() -> [String; 20] {
+pub(crate) fn reasons() -> [String; 21] {
     [
         Code::EtcdCrashLoop.to_string(),
         Code::PeerCertificateRejected.to_string(),
@@ -30,6 +30,7 @@ pub(crate) fn reasons() -> [String; 20] {
         e2d_agent::Code::SnapshotOverdue.to_string(),
         Code::DrillOverdue.to_string(),
         CoreCode::InsufficientDiskSpace.to_string(),
+        Code::AddressLost.to_string(),
     ]
 }
 

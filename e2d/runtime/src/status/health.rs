@@ -205,7 +205,8 @@ pub(super) fn outage(reply: &StatusReply) -> Option<Health> {
     let degraded = |code: Run| reply.degraded.iter().find(|condition| has_code(condition, &[code]));
     // A joining member that its peers reject crash-loops, so the rejection is the root cause, unless the disk is full.
     let rejected = if full_disk::is_cause(reply) { None } else { degraded(Run::PeerCertificateRejected) };
-    if let Some(cause) = rejected.or(degraded(Run::EtcdCrashLoop)).or(reply.waiting.first()) {
+    let local_cause = degraded(Run::AddressLost).or(rejected).or(degraded(Run::EtcdCrashLoop));
+    if let Some(cause) = local_cause.or(reply.waiting.first()) {
         return Some(from_condition(UNAVAILABLE, cause, reply));
     }
 

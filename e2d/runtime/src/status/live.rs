@@ -133,6 +133,11 @@ pub(crate) fn collect(daemon: Daemon<'_>, world: &World, report: &Report, metric
         }),
     };
 
+    // Without its address, a node cannot tell whether the others are lost.
+    if reply.degraded.iter().any(|condition| condition.reason == crate::code::Code::AddressLost.to_string()) {
+        reply.recovery = None;
+    }
+
     // A full disk causes other symptoms, so its advice comes first.
     if let Some(config) = daemon.config
         && full_disk::is_cause(&reply)

@@ -40,6 +40,8 @@ pub(super) enum VersionEvent {
 #[derive(Debug)]
 pub(super) enum Event {
     Etcd(Box<EtcdPoll>),
+    /// This machine has another address, at which the node can continue after a restart.
+    AddressChanged,
     Versions(VersionEvent),
     Exited(ExitCause),
     Store(Polled),

@@ -324,6 +324,8 @@ impl Reconciler {
             Event::Restoring(bytes) => self.world.on_restore_progress(Some(bytes)),
             // A requested exit takes precedence.
             Event::Reexec => self.service.reexec = !self.service.exiting,
+            // A stop that no signal or termination has requested ends in a re-exec.
+            Event::AddressChanged => self.stop(),
             Event::Stop => self.exit(),
         }
     }

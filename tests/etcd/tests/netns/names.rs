@@ -2,7 +2,7 @@
 
 use crate::log_gate;
 use anyhow::{Result, ensure};
-use e2d_testkit::{run_command, wait_for, wait_for_text};
+use e2d_testkit::{Network, run_command, wait_for, wait_for_text};
 use e2d_tests_etcd::{Cluster, Setup, WAIT_TIMEOUT, key_file};
 use std::collections::BTreeSet;
 use std::process::Command;
@@ -99,6 +99,56 @@ mod smoke {
         cluster.assert_no_loss("with a majority of disks intact")?;
         cluster.finish(&log_gate())
     }
+}
+
+/// Gives a running machine the address of machine number `to`.
+fn renumber(cluster: &Cluster, machine: u8, to: u8) -> Result<()> {
+    let network = cluster.network();
+    let node = network.node(machine);
+
+    node.ip(&["address", "flush", "dev", "eth0"])?;
+    node.ip(&["address", "add", &format!("{}/24", network.node(to).address()), "dev", "eth0"])?;
+    node.ip(&["route", "add", "default", "via", &network.node(Network::HUB).address().to_string()])?;
+
+    // The others would send to the former owner's MAC address for a while.
+    for other in [Network::HUB, 1, 2, 3] {
+        network.node(other).ip(&["neighbour", "flush", "all"])?;
+    }
+    Ok(())
+}
+
+/// S31
+#[test]
+fn a_running_member_follows_its_machine_to_another_address() -> Result<()> {
+    let (mut cluster, members) = bootstrap(Setup::new("names_renumbered", 3).spares(1).with_detected_hosts())?;
+    cluster.network().node(SPARE).ip(&["address", "flush", "dev", "eth0"])?;
+
+    cluster.network().node(3).ip(&["address", "flush", "dev", "eth0"])?;
+    wait_for(WAIT_TIMEOUT, "the lost address to explain the outage", || {
+        let status = cluster.status(3)?;
+        ensure!(status["health"]["state"] == "unavailable", "{status}");
+        ensure!(status["health"]["reason"] == "AddressLost", "{status}");
+        ensure!(status["recovery"].is_null(), "{status}");
+        Ok(())
+    })?;
+
+    renumber(&cluster, 3, SPARE)?;
+    cluster.wait_for_reason(3, "NameUnconfirmed")?;
+    for machine in INITIAL {
+        cluster.set_hosts(machine, &[(1, name(0)), (2, name(1)), (SPARE, name(2))])?;
+    }
+    wait_for(WAIT_TIMEOUT, "the member to serve at its new address", || {
+        let status = cluster.status(3)?;
+        ensure!(status["health"]["state"] == "healthy", "{status}");
+        Ok(())
+    })?;
+
+    renumber(&cluster, 3, 3)?;
+    refresh_dns(&mut cluster, INITIAL)?;
+    cluster.wait_same_members(&members, "at the first address again")?;
+
+    cluster.assert_no_loss("through two changes of an address")?;
+    cluster.finish(&log_gate().allow("AddressLost", "a machine has no address"))
 }
 
 /// S3

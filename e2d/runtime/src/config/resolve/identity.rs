@@ -13,7 +13,7 @@ impl Reader<'_> {
         if name.is_some() {
             self.check_name_settings(pool.is_some())?;
         }
-        Ok(Identification { name, pool })
+        Ok(Identification { name, pool, is_host_detected: false })
     }
 
     fn check_name_settings(&mut self, has_pool: bool) -> Read<()> {
