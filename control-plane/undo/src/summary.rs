@@ -1,26 +1,32 @@
 //! Groups what people did into bursts, each of which may be one mistake.
 
+mod command;
+mod render;
 mod stories;
+#[cfg(test)]
+mod tests;
+
+pub use render::describe;
 
 use crate::backups::Moment;
 use crate::catalog::{self, Epoch};
 use crate::change::edits::Author;
 use crate::change::{self, Action, Cause, Change, UNDO_MANAGER};
 use crate::code::is_not_covered;
-use crate::name::{CLAIMS, CRDS, VOLUMES};
 use crate::timeline::graph::Graph;
 use crate::timeline::{Stall, Timeline};
 use crate::{Backups, Commands, Filter, Keyring, Name, Point, Window, objects};
 use anyhow::Result;
+use command::{command, flags, is_selected};
 use e2d_terminal::output::note;
 use jiff::{SignedDuration, Timestamp};
+use render::first_few;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The longest pause between the requests of one burst.
 const MAX_PAUSE: SignedDuration = SignedDuration::from_secs(5);
 const DEFAULT_PERIOD: &str = "1h";
-const MAX_SHOWN: usize = 3;
 
 pub struct Query<'a> {
     pub filter: &'a Filter,
@@ -282,233 +288,5 @@ fn event(change: &Change<'_>) -> &'static str {
         Action::Created => "created",
         Action::Edited(_) => "changed",
         Action::Deleted => "deleted",
-    }
-}
-
-/// Returns whether a burst's command must select the change. A cascade is found from its start, but shows its scope.
-fn is_selected(change: &Change<'_>, window: Window) -> bool {
-    matches!(change.action, Action::Deleted) || change.moment.revision <= window.until
-}
-
-/// Returns the flags that undo a burst. `later` has its consequences and recreations after its window.
-fn flags(inside: &[&Change<'_>], later: &[&Change<'_>], programs: &BTreeSet<String>) -> Vec<String> {
-    let names_of = |wanted: &str, changes: &[&Change<'_>]| -> BTreeSet<Name> {
-        changes.iter().filter(|change| event(change) == wanted).map(|change| change.name.clone()).collect()
-    };
-    let deleted = names_of("deleted", inside);
-    let created = &names_of("created", inside) | &names_of("created", later);
-
-    // A newer CRD is kept, and would prune the restored objects to its own schema.
-    let has_newer_crd = created.intersection(&deleted).any(|name| name.resource == CRDS);
-
-    let mut flags = Vec::new();
-    if has_newer_crd || !names_of("changed", inside).is_empty() {
-        flags.push("--revert".into());
-        flags.extend(programs.iter().flat_map(|manager| ["--ignore-manager".into(), manager.clone()]));
-    }
-    if !names_of("created", inside).is_empty() {
-        flags.push("--delete-created".into());
-    }
-    if !created.is_disjoint(&deleted) {
-        flags.push("--replace".into());
-    }
-    flags
-}
-
-fn command(changes: &[&Change<'_>], window: Window, flags: Vec<String>, query: &Query<'_>) -> String {
-    let names: BTreeSet<&Name> = changes.iter().map(|change| change.name).collect();
-    let scopes: BTreeSet<Option<&String>> = names.iter().map(|name| name.scope()).collect();
-
-    let mut filter = query.filter.clone();
-    if let [Some(namespace)] = Vec::from_iter(scopes)[..] {
-        filter.namespace = Some(namespace.clone());
-    }
-    let needs_kinds = changes.iter().all(|change| !matches!(change.cause, Cause::Request(_)));
-    if needs_kinds && filter.patterns.is_empty() {
-        let resources: BTreeSet<&str> = names.iter().map(|name| name.resource.as_str()).collect();
-        filter.patterns = resources.into_iter().filter_map(|resource| resource.parse().ok()).collect();
-    }
-
-    let mut arguments = match Vec::from_iter(names)[..] {
-        [only] => only.arguments(),
-        _ => filter.arguments(),
-    };
-    arguments.extend(window.arguments());
-    arguments.extend(flags);
-    query.commands.control_plane("undo", &arguments, &[]).trim_matches('`').into()
-}
-
-/// Formats each burst as a paragraph.
-pub fn describe(items: &[Item]) -> String {
-    let paragraphs = items.chunk_by(|one, next| one.command == next.command).map(|burst| {
-        let lines: String = burst.iter().map(Item::describe).collect();
-        let origin = if burst[0].has_undo { "  These include the changes of an earlier undo.\n" } else { "" };
-        format!("{lines}{origin}  undo: `{}`\n", burst[0].command)
-    });
-    paragraphs.collect::<Vec<_>>().join("\n")
-}
-
-impl Item {
-    fn describe(&self) -> String {
-        let place = if self.namespaces.is_empty() {
-            "cluster-wide".into()
-        } else {
-            format!("in {}", first_few(self.namespaces.iter()))
-        };
-
-        let mut names: Vec<&Name> = self.objects.iter().collect();
-        names.sort_by_key(|name| prominence(name));
-
-        let Self { time, event, .. } = self;
-        format!("{time:.0}  {} {event} {place}\n  {}\n", objects(names.len()), first_few(names.iter()))
-    }
-}
-
-/// Lower values are shown first: what explains the rest, and then what does the most harm.
-fn prominence(name: &Name) -> u8 {
-    let is_cluster_rbac = matches!(name.resource.as_str(), "clusterroles" | "clusterrolebindings");
-    match name.resource.as_str() {
-        _ if name.is_container() => 0,
-        _ if is_cluster_rbac && name.name.contains("cluster-admin") => 1,
-        CLAIMS | VOLUMES => 2,
-        _ if is_cluster_rbac && name.name.starts_with("system:") => 3,
-        _ => 4,
-    }
-}
-
-fn first_few(mut items: impl ExactSizeIterator<Item: ToString>) -> String {
-    let shown: Vec<String> = items.by_ref().take(MAX_SHOWN).map(|item| item.to_string()).collect();
-    match items.len() {
-        0 => shown.join(", "),
-        rest => format!("{} and {rest} more", shown.join(", ")),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::timeline::fixture::{by, owned_by};
-    use serde_json::json;
-
-    fn summarize(before: impl Fn(&mut Timeline<'_>), changes: impl Fn(&mut Timeline<'_>)) -> Vec<Item> {
-        let keyring = Keyring::default();
-        let timeline = Timeline::with_changes(&keyring, before, changes);
-
-        let (filter, commands) = (Filter::default(), Commands::default());
-        bursts(&timeline, &Query { filter: &filter, since: None, only_deletions: false, commands: &commands }).unwrap()
-    }
-
-    fn commands(items: &[Item]) -> Vec<(usize, &str, &str)> {
-        items.iter().map(|item| (item.objects.len(), item.event, item.command.as_str())).collect()
-    }
-
-    #[test]
-    fn a_slow_cascade_is_one_burst_and_churn_is_none() {
-        let before = |timeline: &mut Timeline<'_>| {
-            timeline.write("deployments/shop/web", json!({}));
-            timeline.write("replicasets/shop/web", owned_by("deployments/shop/web"));
-            timeline.write("secrets/shop/login", json!({}));
-            timeline.write("configmaps/shop/state", json!({}));
-        };
-
-        let items = summarize(before, |timeline| {
-            timeline.remove("deployments/shop/web");
-            for turn in 0..20 {
-                timeline.write("configmaps/shop/state", json!({"data": {"turn": turn.to_string()}}));
-            }
-            timeline.remove("replicasets/shop/web");
-            timeline.write("secrets/shop/login", json!({"data": {"password": "bmV3"}}));
-        });
-
-        let expected = [
-            (2, "deleted", "control-plane undo -n shop --revisions 6..6"),
-            (1, "changed", "control-plane undo secrets/login -n shop --revisions 28..28 --revert"),
-        ];
-        assert_eq!(commands(&items), expected);
-    }
-
-    #[test]
-    fn a_mixed_burst_has_one_command_and_leads_with_its_namespace() {
-        let before = |timeline: &mut Timeline<'_>| {
-            for key in ["namespaces/old", "secrets/shop/login", "configmaps/shop/settings"] {
-                timeline.write(key, json!({}));
-            }
-        };
-
-        let items = summarize(before, |timeline| {
-            timeline.write("networkpolicies/shop/deny-all", json!({}));
-            timeline.write("configmaps/shop/settings", json!({"data": {"mode": "staging"}}));
-            timeline.remove("secrets/shop/login");
-            timeline.remove("namespaces/old");
-        });
-
-        let expected = "\
-1970-01-01T00:00:05Z  2 objects deleted in old, shop
-  namespaces/old, secrets/login -n shop
-1970-01-01T00:00:05Z  1 object changed in shop
-  configmaps/settings -n shop
-1970-01-01T00:00:05Z  1 object created in shop
-  networkpolicies/deny-all -n shop
-  undo: `control-plane undo --revisions 5..8 --revert --delete-created`
-";
-        assert_eq!(describe(&items), expected);
-    }
-
-    #[test]
-    fn damage_is_shown_with_the_edit_that_caused_it() {
-        let (service, endpoints) = ("services/specs/shop/database", "services/endpoints/shop/database");
-        let before = |timeline: &mut Timeline<'_>| {
-            timeline.write(service, json!({}));
-            timeline.write(endpoints, by("kubectl", json!({"subsets": [1]})));
-        };
-
-        let items = summarize(before, |timeline| {
-            timeline.write(service, by("kubectl", json!({"spec": {"selector": {"team": "shop"}}})));
-            (0..20).for_each(|_| timeline.write("pods/shop/churn", owned_by("replicasets/shop/web")));
-            timeline.write(endpoints, by("kube-controller-manager", json!({"subsets": [2]})));
-        });
-
-        let command = "control-plane undo services/database -n shop --revisions 4..4 --revert";
-        assert_eq!(commands(&items), [(2, "changed", command)]);
-    }
-
-    #[test]
-    fn the_command_for_a_recreated_crd_reverts_its_schema() {
-        let crd = "apiextensions.k8s.io/customresourcedefinitions/widgets.example.com";
-
-        let items = summarize(
-            |timeline| timeline.write(crd, json!({})),
-            |timeline| {
-                timeline.remove(crd);
-                timeline.write(crd, json!({"metadata": {"uid": "newer"}}));
-            },
-        );
-
-        assert!(items[0].command.ends_with("--revisions 3..3 --revert --replace"), "{items:?}");
-    }
-
-    #[test]
-    fn the_most_dangerous_deletion_is_shown_first() {
-        let roles = ["a", "b", "c", "cluster-admin"].map(|name| format!("clusterroles/{name}"));
-
-        let items = summarize(
-            |timeline| roles.iter().for_each(|key| timeline.write(key, json!({}))),
-            |timeline| roles.iter().for_each(|key| timeline.remove(key)),
-        );
-
-        assert!(describe(&items).contains("\n  clusterroles/cluster-admin, clusterroles/a,"), "{}", describe(&items));
-    }
-
-    #[test]
-    fn edits_of_nodes_are_shown_with_their_kind() {
-        let nodes = ["minions/a", "minions/b"];
-        let labelled = json!({"metadata": {"labels": {"pool": "gpu"}}});
-
-        let items = summarize(
-            |timeline| nodes.into_iter().for_each(|key| timeline.write(key, by("kubelet", labelled.clone()))),
-            |timeline| nodes.into_iter().for_each(|key| timeline.write(key, json!({}))),
-        );
-
-        assert_eq!(commands(&items), [(2, "changed", "control-plane undo nodes --revisions 4..5 --revert")]);
     }
 }

@@ -1,6 +1,8 @@
 //! Chooses the epoch and the revisions that an undo restores from.
 
 mod by_name;
+mod by_release;
+mod by_time;
 mod decision;
 pub(super) mod deletions;
 mod kept;
@@ -9,10 +11,8 @@ pub(super) mod recent;
 use super::plan::World;
 use super::request::Range;
 use super::{Cluster, LeftOut, Request, When, refused};
-use crate::code::is_not_covered;
-use crate::name::HELM_PREFIX;
 use crate::object::Object;
-use crate::{Backups, Name, Point, Window, catalog};
+use crate::{Backups, Name, Point, Window};
 use anyhow::Result;
 use deletions::Deletion;
 use e2d_terminal::output::note;
@@ -65,122 +65,14 @@ pub(super) async fn choose(cluster: &Cluster, request: &Request) -> Result<Choic
     let range = match (&request.when, &request.filter.helm_release) {
         (When::At(Point::Revision(revision)), _) => Range::At(*revision),
         (When::Revisions(window), _) => Range::Window(*window),
-        (When::Unspecified, Some(release)) => Range::Window(uninstall(cluster, request, release).await?),
+        (When::Unspecified, Some(release)) => Range::Window(by_release::choose(cluster, request, release).await?),
         (When::Unspecified, None) => return Box::pin(by_name::choose(cluster, request)).await,
-        (When::At(Point::Time(time)), _) => return Box::pin(at_time(cluster, request, time)).await,
-        (When::Times { since, until }, _) => return Box::pin(between(cluster, request, since, until.as_deref())).await,
+        (When::At(Point::Time(time)), _) => return Box::pin(by_time::at_time(cluster, request, time)).await,
+        (When::Times { since, until }, _) => {
+            return Box::pin(by_time::between(cluster, request, since, until.as_deref())).await;
+        }
     };
     Ok(Choice::new(backups, range))
-}
-
-/// Falls back to the newest kept state before the time that has the named objects.
-async fn at_time(cluster: &Cluster, request: &Request, text: &str) -> Result<Choice> {
-    let backups = cluster.backups_for(request);
-    let error = match find_time(&backups, text).await {
-        Ok((backups, revision)) => return Ok(Choice::new(&backups, Range::At(revision))),
-        Err(error) => error,
-    };
-    let Some(time) = catalog::past_time(text).filter(|_| is_not_covered(&error)) else { return Err(error) };
-
-    for epoch in catalog::epochs(&backups).await?.iter().filter(|epoch| epoch.began_by(time)) {
-        if let Some(choice) = kept::find(cluster, request, epoch, Some(time), &kept::Named::new()).await? {
-            return Ok(choice);
-        }
-    }
-    Err(error)
-}
-
-/// Returns the backups of the epoch that covers a time, and the revision at that time.
-async fn find_time(backups: &Backups, text: &str) -> Result<(Backups, i64)> {
-    let point = Point::Time(text.into());
-    let error = match backups.revision(&point).await {
-        Ok(revision) => return Ok((backups.clone(), revision)),
-        Err(error) => error,
-    };
-    let Some(time) = catalog::past_time(text).filter(|_| is_not_covered(&error)) else { return Err(error) };
-
-    let epoch = catalog::epochs(backups).await?.into_iter().find(|epoch| epoch.began_by(time));
-    let Some(earlier) = epoch.filter(|epoch| epoch.backups.epoch != backups.epoch) else { return Err(error) };
-    let revision = earlier.backups.revision(&point).await?;
-    Ok((earlier.backups, revision))
-}
-
-async fn between(cluster: &Cluster, request: &Request, since: &str, until: Option<&str>) -> Result<Choice> {
-    let backups = cluster.backups_for(request);
-    let (backups, last) = match until {
-        Some(time) => find_time(&backups, time).await?,
-        None => (backups, cluster.last_revision(request).await?),
-    };
-
-    let after = match backups.start(Some(Point::Time(since.into()))).await {
-        Err(error) if is_not_covered(&error) && catalog::past_time(since).is_some() => {
-            let covered = Window { after: backups.start(None).await?, until: last };
-            return Err(not_covered(request, &backups, since, covered));
-        }
-        other => other?,
-    };
-
-    if last < after && until.is_some() {
-        let hint = format!("swap the two times, or find the window with {}", request.commands.summary());
-        return Err(refused("--until is earlier than --since".into(), &hint));
-    }
-    Ok(Choice::new(&backups, Range::Window(Window { after, until: last.max(after) })))
-}
-
-fn not_covered(request: &Request, backups: &Backups, since: &str, covered: Window) -> anyhow::Error {
-    let mut hint = format!(
-        "find an earlier mistake with {}, or name its objects to get them from a kept snapshot",
-        request.commands.summary()
-    );
-    if !covered.is_empty() {
-        let command = request.in_epoch(backups).preview(Range::Window(covered), &[]);
-        hint = format!("{hint}; for the changes since then, run {command}");
-    }
-
-    let message = format!("the backups have every change only since revision {}, not since {since:?}", covered.after);
-    crate::Code::HistoryUnavailable.error(message).hint(hint).into()
-}
-
-/// Returns the window in which Helm uninstalled a release. It starts by marking the release's record.
-async fn uninstall(cluster: &Cluster, request: &Request, release: &str) -> Result<Window> {
-    let backups = cluster.backups_for(request);
-    let current = cluster.last_revision(request).await?;
-
-    let is_record = |name: &Name| name.helm_release() == Some(release);
-    let mut all = Vec::new();
-    for resource in ["secrets", "configmaps"] {
-        let records = Name { namespace: request.filter.namespace.clone(), ..Name::global(resource, HELM_PREFIX) };
-        let logs = deletions::read(&backups, &cluster.keyring, &records.key(), None, &is_record).await?;
-        all.extend(logs.into_values().flat_map(|log| log.deletions));
-    }
-    all.sort_by_key(|deletion| deletion.before);
-
-    if let Some(problem) = all.last().and_then(|deletion| deletion.object.as_ref()?.problem.as_ref()) {
-        let hint = format!(
-            "supply its key, and run {}",
-            request.commands.control_plane("undo", &request.filter.arguments(), &[])
-        );
-        return Err(refused(format!("cannot read the record of the Helm release {release:?}: {problem}"), &hint));
-    }
-
-    let window = |deletion: &Deletion| Window { after: deletion.before, until: deletion.ended.unwrap_or(current) };
-    match &decision::uninstalls(all)[..] {
-        [only] => Ok(window(only)),
-        [] => {
-            let namespace = request.filter.namespace.as_deref().unwrap_or_default();
-            let message =
-                format!("the backups show no uninstall of the Helm release {release:?} in namespace {namespace}");
-            let hint = format!(
-                "check -n, or add --since if its objects were deleted another way; see {}",
-                request.commands.summary()
-            );
-            Err(refused(message, &hint))
-        }
-        several => {
-            let message = format!("the Helm release {release:?} was uninstalled {} times", several.len());
-            Err(ambiguous(&message, several, |deletion| request.rerun(Range::Window(window(deletion)), &[])))
-        }
-    }
 }
 
 impl Choice {

@@ -1,4 +1,4 @@
-//! Decides which change an operator means by some names, or by a Helm release. Does no I/O.
+//! Decides which change an operator means by some names, by two times, or by a Helm release. Does no I/O.
 
 use crate::undo::point::deletions::Deletion;
 use crate::{Name, Window};
@@ -84,10 +84,58 @@ pub(super) fn last_of_each(all: Vec<Deletion>) -> Vec<Deletion> {
     last
 }
 
+/// What the backups have of `--since`.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Start {
+    Revision(i64),
+    BeforeBackups { oldest: i64 },
+}
+
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum Period {
+    Covered(Window),
+    /// The backups have only this part, and undoing a part must not pass for undoing the whole.
+    PartlyCovered(Window),
+    Reversed,
+}
+
+/// `last` is the revision of `--until`, or else the latest.
+pub(super) fn period(start: Start, last: i64, has_until: bool) -> Period {
+    match start {
+        Start::BeforeBackups { oldest } => Period::PartlyCovered(Window { after: oldest, until: last }),
+        Start::Revision(after) if last < after && has_until => Period::Reversed,
+        // The latest revision was read first, so a `--since` of just now can be later.
+        Start::Revision(after) => Period::Covered(Window { after, until: last.max(after) }),
+    }
+}
+
+#[derive(Debug)]
+pub(super) enum Uninstall {
+    Only(Box<Deletion>),
+    Several(Vec<Deletion>),
+    NotFound,
+    /// The last record does not show whether its deletion was an uninstall.
+    Unreadable(String),
+}
+
+/// Takes the deletions of a release's records, oldest first.
+pub(super) fn uninstall(all: Vec<Deletion>) -> Uninstall {
+    if let Some(problem) = all.last().and_then(|deletion| deletion.object.as_ref()?.problem.as_ref()) {
+        return Uninstall::Unreadable(problem.to_string());
+    }
+
+    let mut found = uninstalls(all);
+    match found.len() {
+        0 => Uninstall::NotFound,
+        1 => Uninstall::Only(Box::new(found.remove(0))),
+        _ => Uninstall::Several(found),
+    }
+}
+
 /// Returns the uninstalls that the operator may mean, among the deletions of a release's records, oldest first.
 ///
 /// An uninstall was undone if its record was deleted again. Only the last one can then still be meant.
-pub(super) fn uninstalls(all: Vec<Deletion>) -> Vec<Deletion> {
+fn uninstalls(all: Vec<Deletion>) -> Vec<Deletion> {
     let last = all.iter().rfind(|deletion| deletion.is_uninstall).cloned();
 
     let mut uninstalls = last_of_each(all);
@@ -141,6 +189,20 @@ mod tests {
             (vec![Story { later_lifecycle_edit: Some(12), ..edited() }], true, "irreversible"),
         ] {
             assert_eq!(summary(&decide(&stories, reverts)), expected, "{stories:?}");
+        }
+    }
+
+    #[test]
+    fn a_period_is_undone_whole_or_not_at_all() {
+        let window = |after, until| Window { after, until };
+
+        for (start, last, has_until, expected) in [
+            (Start::Revision(4), 9, true, Period::Covered(window(4, 9))),
+            (Start::Revision(9), 4, true, Period::Reversed),
+            (Start::Revision(9), 4, false, Period::Covered(window(9, 9))),
+            (Start::BeforeBackups { oldest: 6 }, 9, false, Period::PartlyCovered(window(6, 9))),
+        ] {
+            assert_eq!(period(start, last, has_until), expected, "{start:?} to {last}");
         }
     }
 
