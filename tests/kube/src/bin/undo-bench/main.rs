@@ -3,7 +3,7 @@
 //!
 //! It fails if an object does not come back, but never because of a time or a size. When run directly, it measures
 //! `E2D_TEST_BIN`, which must be an absolute path, and the `control-plane` beside it. If `E2D_TEST_PREVIOUS` is the
-//! absolute path of an earlier release's `control-plane`, it measures that one's undos too.
+//! absolute path of an earlier release's `control-plane`, it measures that one too.
 
 mod churn;
 mod cluster;
@@ -43,11 +43,11 @@ fn main() -> Result<()> {
     populate(&cluster, runs)?;
     print_measurement("setup", &format_args!("{:.0?}", started.elapsed()));
 
-    let mut versions = vec![Version { label: "undo", path: "control-plane".into() }];
-    versions.extend(std::env::var("E2D_TEST_PREVIOUS").map(|path| Version { label: "previous undo", path }));
+    let mut versions = vec![Version { label: "current", path: "control-plane".into() }];
+    versions.extend(std::env::var("E2D_TEST_PREVIOUS").map(|path| Version { label: "previous", path }));
     undo_single_objects(&cluster, runs, &versions)?;
     undo_window(&cluster, &versions)?;
-    summarize_a_day(&cluster, runs)?;
+    summarize_a_day(&cluster, runs, &versions)?;
 
     cluster.stop()?;
     print_measurement("whole benchmark", &format_args!("{:.0?}", started.elapsed()));
@@ -84,12 +84,12 @@ fn undo_single_objects(cluster: &Cluster, runs: usize, versions: &[Version]) -> 
             gets.push(get);
 
             let bare = cluster.measure(path, &undo)?;
-            undos.entry(format!("one object, {label}")).or_default().push(bare);
+            undos.entry(format!("one object, {label} undo")).or_default().push(bare);
             cluster.verify("single", &before)?;
 
             let revision = cluster.delete(&key)?;
             let with_revision = cluster.measure(path, &format!("{undo} --revision {revision}"))?;
-            undos.entry(format!("one object, {label} --revision")).or_default().push(with_revision);
+            undos.entry(format!("one object, {label} undo --revision")).or_default().push(with_revision);
             cluster.verify("single", &before)?;
         }
     }
@@ -123,12 +123,12 @@ fn undo_window(cluster: &Cluster, versions: &[Version]) -> Result<()> {
 
         let undo = [cluster.measure(path, &format!("undo --local --yes -n window --since {since:.0}"))?];
         cluster.verify("window", &before)?;
-        report_against(&format!("{WINDOW_OBJECTS} objects, {label} --since"), &undo, &create);
+        report_against(&format!("{WINDOW_OBJECTS} objects, {label} undo --since"), &undo, &create);
     }
     Ok(())
 }
 
-fn summarize_a_day(cluster: &Cluster, runs: usize) -> Result<()> {
+fn summarize_a_day(cluster: &Cluster, runs: usize, versions: &[Version]) -> Result<()> {
     cluster.shell("control-plane local snapshot")?;
     let since = start_window(cluster)?;
 
@@ -136,18 +136,23 @@ fn summarize_a_day(cluster: &Cluster, runs: usize) -> Result<()> {
     cluster.delete(&format!("/registry/configmaps/single/{}", objects::name(0)))?;
 
     let mut logs = Vec::new();
-    let mut summaries = Vec::new();
+    let mut summaries = BTreeMap::<&str, Vec<Sample>>::new();
     for _ in 0..runs {
         logs.push(cluster.measure("e2d", &format!("keys log /registry/ --prefix --since {since:.0} >/dev/null"))?);
 
-        let summary = cluster.measure("control-plane", &format!("history --local --summary --since {since:.0}"))?;
-        let has_only_the_mistake = summary.output.matches("undo:").count() == 1 && summary.output.contains("single");
-        ensure!(has_only_the_mistake, "{}", summary.output);
-        summaries.push(summary);
+        for Version { label, path } in versions {
+            let summary = cluster.measure(path, &format!("history --local --summary --since {since:.0}"))?;
+            let has_only_the_mistake =
+                summary.output.matches("undo:").count() == 1 && summary.output.contains("single");
+            ensure!(has_only_the_mistake, "{}", summary.output);
+            summaries.entry(label).or_default().push(summary);
+        }
     }
 
     report("a day, e2d keys log", &logs);
-    report_against("a day, history --summary", &summaries, &logs);
+    for (label, samples) in &summaries {
+        report_against(&format!("a day, {label} history --summary"), samples, &logs);
+    }
     Ok(())
 }
 

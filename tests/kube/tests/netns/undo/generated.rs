@@ -13,6 +13,8 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 const ROUNDS: usize = 12;
+const SMOKE_ROUNDS: usize = 3;
+const SMOKE_SEED: u64 = 1;
 /// Separates two bursts of the summary.
 const PAUSE: Duration = Duration::from_secs(7);
 const MAX_COMMANDS: usize = 4;
@@ -37,11 +39,22 @@ struct Application {
 
 #[test]
 fn random_mistakes_are_undone_or_named() -> Result<()> {
-    let mut random = Random::from_environment()?;
     let rounds = std::env::var("E2D_TEST_ROUNDS").map_or(Ok(ROUNDS), |rounds| rounds.parse())?;
+    play_rounds("undo-generated", Random::from_environment()?, rounds)
+}
 
+mod smoke {
+    use super::*;
+
+    #[test]
+    fn a_few_random_mistakes_are_undone_or_named() -> Result<()> {
+        play_rounds("undo-generated-smoke", Random(SMOKE_SEED), SMOKE_ROUNDS)
+    }
+}
+
+fn play_rounds(test: &str, mut random: Random, rounds: usize) -> Result<()> {
     let manifests = serde_saphyr::from_multiple(include_str!("generated/application.yaml"))?;
-    let application = Application { shop: Shop::empty("undo-generated", 1)?, manifests };
+    let application = Application { shop: Shop::empty(test, 1)?, manifests };
     application.install()?;
 
     for round in 0..rounds {
@@ -100,12 +113,20 @@ impl Application {
 
     /// Returns the content of each manifest's object, or null.
     fn state(&self) -> Result<Vec<Value>> {
-        let read = |manifest| {
-            let script = format!("{KUBECTL} get {} -o json 2>/dev/null || echo null", reference(manifest));
-            let object: Value = serde_json::from_str(&self.shop.sh(&script)?)?;
-            Ok(if object.is_null() { object } else { content(object) })
-        };
-        self.manifests.iter().map(read).collect()
+        // A missing CRD fails the whole command, so its resources are listed apart.
+        let (custom, built_in): (Vec<_>, Vec<_>) =
+            self.manifests.iter().map(reference).partition(|name| name.starts_with("database/"));
+        let get = format!("{KUBECTL} get --ignore-not-found -o json");
+        let script = format!("{get} {}; {get} {} 2>/dev/null || true", built_in.join(" "), custom.join(" "));
+
+        let mut objects = Vec::new();
+        for reply in serde_json::Deserializer::from_str(&self.shop.sh(&script)?).into_iter::<Value>() {
+            let reply = reply?;
+            objects.extend(reply["items"].as_array().cloned().unwrap_or_else(|| vec![reply]));
+        }
+
+        let find = |manifest| objects.iter().find(|object| reference(object) == reference(manifest)).cloned();
+        Ok(self.manifests.iter().map(|manifest| find(manifest).map(content).unwrap_or_default()).collect())
     }
 
     fn revision(&self) -> Result<i64> {
@@ -120,7 +141,8 @@ impl Application {
 
         let (mistake, victim) = self.make_mistake(&before, random)?;
         println!("round {round}: {mistake:?} of {}", reference(victim));
-        std::thread::sleep(PAUSE);
+        // The damage comes within the mistake's burst, or after it.
+        std::thread::sleep(random.pick(&[Duration::from_secs(1), PAUSE]));
         self.run_operator(round)?;
         let revisions = first..=self.revision()?;
 
@@ -164,7 +186,9 @@ impl Application {
 
             let is_deletion = matches!(mistake, Delete | Recreate);
             if is_accepted && (is_deletion || self.state()?[index] != before[index]) {
-                println!("{mutated}");
+                if matches!(mistake, Apply | Replace | Recreate) {
+                    println!("{mutated}");
+                }
                 return Ok((mistake, manifest));
             }
         }
