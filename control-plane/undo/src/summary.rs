@@ -159,7 +159,7 @@ fn bursts(timeline: &Timeline<'_>, query: &Query<'_>) -> Result<Vec<Item>> {
     report_left_out(query, doubtful_deletions, &by_programs.iter().map(|change| change.name).collect());
     report_doubts(timeline, query, &older);
 
-    stories::join_recreations(&mut requests);
+    stories::join_recreations(&mut requests, &mut doubtful_edits);
     for change in stories::join_damage(&mut requests, damage) {
         doubtful_edits.entry(change.moment).or_default().push(change);
     }

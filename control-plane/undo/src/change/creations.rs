@@ -33,9 +33,9 @@ fn classify(graph: &Graph<'_>, name: &Name, version: &Version, moment: Moment) -
         return Ok(Cause::System);
     }
 
-    // kube-controller-manager creates one for each controller. An object without fields has no manager.
+    // kube-controller-manager creates an account for each controller. An object without fields has no manager.
     let is_system_account = name.resource == "serviceaccounts" && name.namespace.as_deref() == Some(SYSTEM_NAMESPACE);
-    if is_system_account && managers.is_empty() {
+    if (is_system_account || name.resource == "nodes") && managers.is_empty() {
         return Ok(Cause::Routine);
     }
 

@@ -18,6 +18,11 @@ pub(crate) fn is_done_by(name: &Name, old: &[u8], new: &[u8], programs: &[&str])
 
     // An unreadable version does not prove that nothing was lost.
     let (Ok(old), Ok(new)) = (document::parse(old), document::parse(new)) else { return true };
+    // Without managers, the author of the lost value may be the program that keeps rewriting it.
+    if old["metadata"]["managedFields"].is_null() {
+        return false;
+    }
+
     let controllers = controllers(&old).unwrap_or_default();
     let is_author = |manager: &str| is_author(manager) && !controllers.iter().any(|other| other == manager);
     !document::overwritten(&old, &new, &is_author).is_empty()
@@ -52,14 +57,21 @@ pub(super) fn controllers(object: &Value) -> Option<Vec<String>> {
 
 /// Returns the object whose edit makes Kubernetes rewrite this one.
 pub(crate) fn cause(name: &Name) -> Option<Name> {
-    if name.resource == "endpoints" { Some(name.sibling("services", &name.name)) } else { name.crd() }
+    match name.resource.as_str() {
+        "endpoints" => Some(name.sibling("services", &name.name)),
+        // With an `aggregationRule`, a controller owns the rules.
+        "clusterroles" => Some(name.clone()),
+        _ => name.crd(),
+    }
 }
 
-/// The inverse of [`cause`].
+/// Returns the objects that a controller may rewrite because of an edit. Any edited object can be one of them.
 pub(crate) fn exposed_to(timeline: &Timeline<'_>, edited: &Name) -> Vec<Name> {
-    match edited.resource.as_str() {
+    let mut exposed = match edited.resource.as_str() {
         "services" => vec![edited.sibling("endpoints", &edited.name)],
         CRDS => timeline.names_of(&edited.name).cloned().collect(),
         _ => Vec::new(),
-    }
+    };
+    exposed.push(edited.clone());
+    exposed
 }

@@ -65,12 +65,13 @@ impl Classifier<'_> {
         })
     }
 
-    /// Machines come and go, but the labels that people gave a Node are lost with it.
+    /// Machines come and go, but the labels and taints that people gave a Node are lost with it.
     fn unless_it_had_settings(&self, name: &Name, version: &Version) -> Cause {
         let node = (name.resource == "nodes").then(|| self.graph.timeline.document(name, version.span).ok()).flatten();
         let settings = node.map(|node| document::written_by(&node, &is_person)).unwrap_or_default();
 
-        let had_settings = !settings["metadata"]["labels"].is_null();
+        let had_labels = !settings["metadata"]["labels"].is_null();
+        let had_settings = had_labels || !document::items(&settings["spec"]["taints"]).is_empty();
         if had_settings { Cause::Doubtful("its machine may be gone") } else { Cause::Routine }
     }
 

@@ -64,8 +64,9 @@ fn is_removal_by_kubernetes(name: &Name, old: &Value, new: &Value) -> bool {
         document::items(&new["metadata"]["ownerReferences"]).iter().any(|one| one["controller"] == true);
     let is_maintained = is_controlled || matches!(name.resource.as_str(), "csinodes" | "endpoints" | "nodes");
 
-    // The kubelet sets labels, but removes none.
-    let has_same_labels = old["metadata"]["labels"] == new["metadata"]["labels"];
+    // The kubelet sets labels, but removes none. Endpoints and their slices follow the labels of their Service.
+    let copies_labels = name.resource.starts_with("endpoint") && !damage::has_persons_content(old);
+    let has_same_labels = copies_labels || old["metadata"]["labels"] == new["metadata"]["labels"];
     let has_same_taints = document::lasting_taints(old) == document::lasting_taints(new);
 
     is_maintained && has_same_labels && has_same_taints && Inverse::to_state(new.clone(), old).is_empty()
@@ -106,7 +107,10 @@ pub(crate) fn classify<'a>(timeline: &Timeline<'_>, name: &Name, edits: &'a [Edi
     let cause = |edit: &Edit, author: &Author| {
         let is_own_manager = OWN_MANAGERS.iter().any(|manager| author.is(manager));
         let is_controller = controllers.iter().flatten().any(|manager| author.is(manager));
-        let is_routine = is_own_manager || is_controller || is_own(name) || name.helm_release().is_some();
+        // An undo never writes these, and their controller corrects any edit.
+        let is_generated = name.resource == "endpointslices" && controllers.is_some();
+        let is_routine =
+            is_own_manager || is_controller || is_generated || is_own(name) || name.helm_release().is_some();
 
         if *author == Author::Kubernetes {
             Cause::System

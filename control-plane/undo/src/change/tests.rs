@@ -123,10 +123,12 @@ fn a_program_does_not_hide_a_persons_edit_of_the_same_object() {
 fn a_removal_is_kubernetes_own_only_where_it_maintains_the_field() {
     let taint = |key: &str| json!({"spec": {"taints": [{"key": key}]}});
     let without_taints = json!({"spec": {"taints": []}});
+    let labelled = || json!({"metadata": {"labels": {"a": "b"}}});
 
     for (key, before, after, expected) in [
         ("services/endpoints/shop/a", by("kube-controller-manager", json!({"subsets": [1]})), json!({}), Cause::System),
         ("csinodes/a", by("kubelet", json!({"spec": {"drivers": [1]}})), json!({"spec": {}}), Cause::System),
+        ("services/endpoints/shop/a", by("kube-controller-manager", labelled()), json!({}), Cause::System),
         ("minions/a", taint("dedicated"), without_taints, DOUBTFUL),
         ("minions/a", by("kubelet", taint("dedicated")), json!({"spec": {}}), DOUBTFUL),
         ("minions/a", by("kubelet", json!({"metadata": {"labels": {"a": "b"}}})), json!({}), DOUBTFUL),

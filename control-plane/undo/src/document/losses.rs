@@ -12,13 +12,28 @@ const REPLICAS_PATH: &str = "spec.replicas";
 pub(crate) type Authors<'a> = &'a dyn Fn(&str) -> bool;
 
 /// Returns the part of a document's content that these managers own; null if there is none.
+///
+/// The API server never records managers for an object that was created without fields, such as a default service
+/// account. Anyone may then have written all of it.
 pub(crate) fn written_by(document: &Value, authors: Authors<'_>) -> Value {
+    if entries(document).is_empty() {
+        return without_empty_maps(content(document.clone())).unwrap_or_default();
+    }
+
     let is_selected = |entry: &&Value| !is_status(entry) && entry["manager"].as_str().is_some_and(authors);
     let owners = Owners::new(entries(document).iter().filter(is_selected));
     if owners.is_empty() {
         return Value::Null;
     }
     owned(&owners, &content(document.clone())).unwrap_or_default()
+}
+
+fn without_empty_maps(value: Value) -> Option<Value> {
+    let Value::Object(fields) = value else { return (!value.is_null()).then_some(value) };
+
+    let kept = |(name, field)| Some((name, without_empty_maps(field)?));
+    let fields: Map<String, Value> = fields.into_iter().filter_map(kept).collect();
+    (!fields.is_empty()).then(|| fields.into())
 }
 
 fn owned(owners: &Owners<'_>, value: &Value) -> Option<Value> {
@@ -108,6 +123,14 @@ mod tests {
         ] {
             assert_eq!(overwritten(&by(manager, old.clone()), &new, &is_person), expected, "{old} to {new}");
         }
+    }
+
+    #[test]
+    fn all_of_an_object_without_managers_may_be_a_persons() {
+        let account = json!({"metadata": {"name": "default"}, "imagePullSecrets": [{"name": "registry"}]});
+
+        assert_eq!(overwritten(&account, &json!({}), &is_person), ["imagePullSecrets"]);
+        assert_eq!(written_by(&json!({"metadata": {"name": "default"}}), &is_person), Value::Null);
     }
 
     #[test]

@@ -22,9 +22,10 @@ fn index<'a>(requests: &Requests<'a>, is_wanted: impl Fn(&Action<'_>) -> bool) -
 }
 
 /// Joins each creation to the deletion that freed its name. Undoing it alone would leave no object at all.
-pub(super) fn join_recreations(requests: &mut Requests<'_>) {
-    let deletions = index(requests, |action| matches!(action, Action::Deleted));
-    let deleting_request = |change: &Change<'_>| {
+pub(super) fn join_recreations<'a>(requests: &mut Requests<'a>, doubtful: &mut Requests<'a>) {
+    let is_deletion = |action: &Action<'_>| matches!(action, Action::Deleted);
+    let (deletions, doubtful_deletions) = (index(requests, is_deletion), index(doubtful, is_deletion));
+    let deleting_request = |deletions: &Index<'_>, change: &Change<'_>| {
         // An undo never replaces a volume.
         let can_be_replaced = matches!(change.action, Action::Created) && change.name.resource != VOLUMES;
         let (_, request) = deletions.get(change.name)?.range(..=change.moment).next_back()?;
@@ -33,7 +34,11 @@ pub(super) fn join_recreations(requests: &mut Requests<'_>) {
 
     for (request, changes) in std::mem::take(requests) {
         for change in changes {
-            requests.entry(deleting_request(&change).unwrap_or(request)).or_default().push(change);
+            let deletion = deleting_request(&deletions, &change);
+            match deleting_request(&doubtful_deletions, &change).filter(|doubted| Some(*doubted) > deletion) {
+                Some(doubted) => doubtful.entry(doubted).or_default().push(change),
+                None => requests.entry(deletion.unwrap_or(request)).or_default().push(change),
+            }
         }
     }
 }

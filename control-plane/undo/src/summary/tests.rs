@@ -123,3 +123,38 @@ fn edits_of_nodes_are_shown_with_their_kind() {
 
     assert_eq!(commands(&items), [(2, "changed", "control-plane undo nodes --revisions 4..5 --revert")]);
 }
+
+#[test]
+fn a_node_that_is_back_is_never_offered_for_removal() {
+    let labelled = json!({"metadata": {"labels": {"pool": "gpu"}}});
+    let newer = || json!({"metadata": {"uid": "newer"}});
+
+    for (old, new) in [(labelled.clone(), newer()), (by("kubectl", labelled), by("kubectl", newer()))] {
+        let items = summarize(
+            |timeline| timeline.write("minions/a", old.clone()),
+            |timeline| {
+                timeline.remove("minions/a");
+                timeline.write("minions/a", new.clone());
+            },
+        );
+
+        assert_eq!(items[0].event, "deleted", "{old}");
+        assert!(items.iter().all(|item| !item.command.contains("--delete-created")), "{items:?}");
+    }
+}
+
+#[test]
+fn the_rules_that_an_aggregation_overwrites_belong_to_the_edit_that_added_it() {
+    let role = "clusterroles/editor";
+
+    let items = summarize(
+        |timeline| timeline.write(role, by("kubectl", json!({"rules": [1]}))),
+        |timeline| {
+            timeline.write(role, by("kubectl", json!({"rules": [1], "aggregationRule": {"any": 1}})));
+            let aggregated = json!({"rules": [2], "aggregationRule": {"any": 1}});
+            timeline.write(role, by("clusterrole-aggregation-controller", aggregated));
+        },
+    );
+
+    assert_eq!(commands(&items), [(1, "changed", "control-plane undo clusterroles/editor --revisions 3..3 --revert")]);
+}

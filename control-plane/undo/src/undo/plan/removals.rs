@@ -35,6 +35,11 @@ impl World {
         let reason = if is_never_removed(name) {
             "an undo never removes this kind".into()
         } else if let Some(other) = self.protected_dependent(name, &self.dependents, verdicts) {
+            // A token Secret goes with its account, but has no owner reference.
+            if name.resource != "serviceaccounts" {
+                let command = self.commands.kubectl("delete", name, &["--cascade=orphan"]);
+                return Verdict::Skip(format!("its deletion would also delete {other}; to keep that, run {command}"));
+            }
             format!("its deletion would also delete {other}")
         } else if owns_claims {
             "its deletion would also delete its claims".into()

@@ -52,6 +52,7 @@ pub(in crate::undo) fn add_consequences(
         // A deleted object returns in its last state, unless `--revert` asks for more.
         let is_restored = selection.world.past.contains_key(&name) && !selection.world.only_edited.contains(&name);
         let can_revert = selection.exposed_by_edit(&name) && (request.options.revert || !is_restored);
+        let is_edited_by_mistake = selection.edits.get(&name).is_some_and(|all| all[0].moment.revision == mistake);
 
         for (edit, cause) in change::edits::classify(timeline, &name, edits)? {
             let is_selected =
@@ -60,9 +61,12 @@ pub(in crate::undo) fn add_consequences(
                 continue;
             }
 
+            // A person's later edit of the same object is no consequence of the mistake.
+            let may_follow = cause == Cause::Damage || !is_edited_by_mistake;
+
             if cause == Cause::Damage && can_revert {
                 select_edit(timeline, &name, edit, selection)?;
-            } else if let Some(last) = edits.iter().rfind(|last| last.uid == edit.uid) {
+            } else if let Some(last) = edits.iter().rfind(|last| may_follow && last.uid == edit.uid) {
                 name_loss(timeline, request, &name, [edit, last], selection);
             }
         }
