@@ -3,6 +3,10 @@
 use super::World;
 use crate::Name;
 
+/// The undo keeps such an edit, but Helm applies the whole manifest.
+const LATER_EDITS: &str = "If a field of the chart has been edited by hand, the rollback overwrites it or fails with a \
+    conflict; to keep that edit, put it into the values, and upgrade to the former chart instead";
+
 /// A change that Helm made to an object of a release.
 #[derive(Debug)]
 pub(in super::super) struct HelmChange {
@@ -28,7 +32,7 @@ impl HelmChange {
 
         let step = match self.revision.as_ref().filter(is_latest).map(|revision| revision.previous) {
             Some(Some(previous)) => {
-                format!("apply the undo first, and then run {}", helm("rollback", &[&previous.to_string()]))
+                format!("apply the undo first, and then run {}. {LATER_EDITS}", helm("rollback", &[&previous.to_string()]))
             }
             Some(None) => {
                 format!("afterwards, {} deletes its record, and any claims that remain", helm("uninstall", &[]))
