@@ -13,6 +13,8 @@ use std::collections::BTreeMap;
 
 /// A manager that edits an object more often in one window is a program that keeps its state there.
 const MAX_EDITS: usize = 10;
+/// A person can apply one manifest many times, but a script that runs kubectl does so more often still.
+const MAX_KUBECTL_EDITS: usize = 50;
 /// For this long after a Node registers, add-ons label and annotate it.
 const SETUP_TIME: SignedDuration = SignedDuration::from_mins(10);
 
@@ -31,6 +33,11 @@ impl Author {
 
     fn manager(&self) -> Option<&str> {
         if let Self::Manager(manager) = self { Some(manager) } else { None }
+    }
+
+    fn is_program(&self, edits: usize) -> bool {
+        let is_kubectl = self.manager().is_some_and(|manager| manager.starts_with("kubectl"));
+        edits > if is_kubectl { MAX_KUBECTL_EDITS } else { MAX_EDITS }
     }
 
     pub(crate) fn is(&self, name: &str) -> bool {
@@ -116,7 +123,7 @@ pub(crate) fn classify<'a>(timeline: &Timeline<'_>, name: &Name, edits: &'a [Edi
             Cause::System
         } else if is_routine || sets_up_a_node(timeline, name, edit, author) {
             Cause::Routine
-        } else if counts[author] > MAX_EDITS {
+        } else if author.is_program(counts[author]) {
             Cause::Program
         } else if controllers.is_some() || is_infrastructure(name) {
             Cause::Doubtful("a controller may have changed it")
@@ -126,7 +133,8 @@ pub(crate) fn classify<'a>(timeline: &Timeline<'_>, name: &Name, edits: &'a [Edi
     };
     let apparent = authors.iter().map(|(edit, author)| (*edit, author, cause(edit, author)));
 
-    let programs = counts.iter().filter(|(_, count)| **count > MAX_EDITS).filter_map(|(author, _)| author.manager());
+    let programs =
+        counts.iter().filter(|(author, count)| author.is_program(**count)).filter_map(|(author, _)| author.manager());
     find_damage(timeline, name, apparent, &programs.collect::<Vec<_>>())
 }
 

@@ -271,3 +271,18 @@ fn a_ready_node_whose_kubelet_is_silent_is_deleted_routinely() {
     assert_eq!(silent, [Err(Cause::Routine)]);
     assert_eq!(reporting, [Ok(5)]);
 }
+
+#[test]
+fn kubectl_is_a_program_only_after_many_more_edits() {
+    let key = "configmaps/shop/a";
+
+    for (manager, count, is_program) in
+        [("operator", 11, true), ("kubectl-edit", 11, false), ("kubectl-edit", 51, true)]
+    {
+        let edit = |all: &mut Timeline<'_>| (1..=count).for_each(|turn| all.write(key, with_data(manager, turn)));
+
+        let found = causes(key, |all| all.write(key, json!({})), edit);
+
+        assert_eq!(found.last() == Some(&Err(Cause::Program)), is_program, "{count} edits by {manager}");
+    }
+}

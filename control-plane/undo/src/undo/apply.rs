@@ -7,6 +7,7 @@ pub(super) mod replace;
 pub(super) mod rescue;
 pub(super) mod revert;
 pub(super) mod sealing;
+mod slices;
 pub(super) mod webhooks;
 
 use super::observe::allocators::{self, NODE_PORTS_KEY, NodePorts};
@@ -85,6 +86,10 @@ pub(super) async fn apply(
                 }
             }
             Step::Remove(_) => remove::apply(cluster, world, plan, &names.collect::<Vec<_>>()).await?,
+            Step::RemoveSlicesOf(_) => {
+                let services: Vec<&Name> = run.iter().filter_map(Step::service).collect();
+                slices::remove(cluster, &services).await?;
+            }
             Step::WriteWhenReady { .. } => {
                 unready = webhooks::wait(cluster, run).await?;
                 for name in names.filter(|name| !unready.contains_key(name)) {

@@ -93,6 +93,19 @@ impl World {
         }
     }
 
+    /// Returns whether a Service has a selector, and will have none.
+    pub(super) fn loses_selector(&self, name: &Name, verdict: &Verdict) -> bool {
+        let result = match verdict {
+            Verdict::Revert => self.edits.get(name).map(|edit| &edit.result),
+            Verdict::Replace => self.past.get(name).map(|past| &past.details),
+            _ => None,
+        };
+        let live = self.live.get(name).map(|live| &live.details);
+
+        matches!(live, Some(Details::Service { has_selector: true, .. }))
+            && matches!(result, Some(Details::Service { has_selector: false, .. }))
+    }
+
     /// With `whenScaled: Delete`, a `StatefulSet` deletes the claims of the replicas that it loses.
     pub(super) fn would_delete_claims(&self, name: &Name, result: &Details) -> Option<String> {
         let Details::StatefulSet(ClaimTemplates { ordinals, deletes_when_scaled: true, .. }) = result else {
@@ -113,7 +126,10 @@ impl World {
         }
 
         let holds_data = super::is_never_removed(name) || name.resource == "statefulsets";
-        let remedy = if status.message.contains("immutable") && !holds_data {
+        let remedy = if name.resource == crate::name::CRDS && self.newer(name).is_some() {
+            let delete = self.commands.kubectl("delete", name, &[]);
+            format!("to get the old one back, first delete the newer one and all its objects with {delete}")
+        } else if status.message.contains("immutable") && !holds_data {
             let delete = self.commands.kubectl("delete", name, &["--cascade=orphan"]);
             let restore = self.commands.undo(name, &["--revision", revision]);
             format!("to get the old object back, run {delete} and then {restore}")

@@ -3,9 +3,9 @@
 use super::World;
 use crate::Name;
 
-/// The undo keeps such an edit, but Helm applies the whole manifest.
-const LATER_EDITS: &str = "If a field of the chart has been edited by hand, the rollback overwrites it or fails with a \
-    conflict; to keep that edit, put it into the values, and upgrade to the former chart instead";
+/// The undo keeps these, but Helm applies the whole manifest.
+const ROLLBACK_RISKS: &str = "That deletes any claim that the upgrade added, and overwrites later edits of the chart's \
+    fields or fails on them; to keep either, put it into the chart's values, and upgrade instead";
 
 /// A change that Helm made to an object of a release.
 #[derive(Debug)]
@@ -17,12 +17,23 @@ pub(in super::super) struct HelmChange {
 }
 
 /// The revision of a release that made a change.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(in super::super) struct HelmRevision {
+    pub(in super::super) number: u64,
     /// The one that was deployed until then; `None` for an install.
     pub(in super::super) previous: Option<u64>,
     /// It exists if Helm has changed the release again.
     pub(in super::super) next_record: Name,
+}
+
+impl HelmRevision {
+    /// An undo of several revisions returns to before the first, and must be followed by none after the last.
+    pub(in super::super) fn include(&mut self, other: &Self) {
+        self.previous = self.previous.min(other.previous);
+        if other.number > self.number {
+            (self.number, self.next_record) = (other.number, other.next_record.clone());
+        }
+    }
 }
 
 impl HelmChange {
@@ -32,7 +43,10 @@ impl HelmChange {
 
         let step = match self.revision.as_ref().filter(is_latest).map(|revision| revision.previous) {
             Some(Some(previous)) => {
-                format!("apply the undo first, and then run {}. {LATER_EDITS}", helm("rollback", &[&previous.to_string()]))
+                format!(
+                    "apply the undo first, and then run {}. {ROLLBACK_RISKS}",
+                    helm("rollback", &[&previous.to_string()])
+                )
             }
             Some(None) => {
                 format!("afterwards, {} deletes its record, and any claims that remain", helm("uninstall", &[]))

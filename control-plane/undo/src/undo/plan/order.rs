@@ -16,6 +16,8 @@ pub(in super::super) enum Step {
     Write(Vec<Name>),
     Revert(Name),
     Remove(Name),
+    /// Deletes the slices that a Service's selector has left. Kubernetes would keep sending traffic to their Pods.
+    RemoveSlicesOf(Name),
     /// Writes a webhook configuration once its servers are ready. Until then, it would reject their Pods.
     WriteWhenReady {
         webhook: Name,
@@ -27,10 +29,15 @@ impl Step {
     pub(in super::super) fn names(&self) -> &[Name] {
         match self {
             Self::Write(names) => names,
+            Self::RemoveSlicesOf(_) => &[],
             Self::Revert(name) | Self::Remove(name) | Self::WriteWhenReady { webhook: name, .. } => {
                 std::slice::from_ref(name)
             }
         }
+    }
+
+    pub(in super::super) fn service(&self) -> Option<&Name> {
+        if let Self::RemoveSlicesOf(service) = self { Some(service) } else { None }
     }
 
     pub(in super::super) fn written(&self) -> Option<&[Name]> {
@@ -56,9 +63,12 @@ pub(super) fn steps(world: &World, verdicts: &Verdicts, reverts: &BTreeSet<Name>
         _ => Step::Write(group),
     });
 
+    let unselected = verdicts.iter().filter(|(name, verdict)| world.loses_selector(name, verdict));
+    let slices = unselected.map(|(service, _)| Step::RemoveSlicesOf(service.clone()));
+
     let mut removed: Vec<&Name> = removals.keys().filter(|name| removals[*name] == Verdict::Remove).collect();
     removed.sort_by_key(|name| Reverse(rank(name)));
-    repairs.chain(removed.into_iter().cloned().map(Step::Remove)).chain(held).collect()
+    repairs.chain(slices).chain(removed.into_iter().cloned().map(Step::Remove)).chain(held).collect()
 }
 
 /// Lower ranks are written first, so that configuration, claims and policies exist before any Pod starts.

@@ -48,6 +48,9 @@ pub(in super::super) fn warnings(world: &World, plan: &Plan) -> Vec<String> {
         if let Some(text) = side_effect(world, name, verdict) {
             warn(text.into());
         }
+        if world.loses_selector(name, verdict) {
+            warn("Kubernetes would keep the EndpointSlices of its selector, so the undo deletes them".into());
+        }
         if has_lost_load_balancer(world, name, verdict) {
             warn(
                 "a deleted load balancer does not come back, so its address will change; update your DNS records"

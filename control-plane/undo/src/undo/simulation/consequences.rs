@@ -231,3 +231,26 @@ async fn helms_step_follows_the_undo_and_depends_on_its_records() {
         assert!(preview.text.contains(advice), "{}", preview.text);
     }
 }
+
+#[tokio::test(start_paused = true)]
+async fn an_undo_of_two_upgrades_rolls_back_to_before_both() {
+    let record = |number: u8| format!("secrets/shop/sh.helm.release.v1.web.v{number}");
+    let with_status = |status: &str| json!({"metadata": {"labels": {"owner": "helm", "status": status}}});
+    let shop = shop(|cluster| {
+        cluster.create("helm", &record(1), with_status("deployed"));
+        cluster.edit("helm", LOGIN, |login| {
+            login["metadata"]["annotations"] = json!({"meta.helm.sh/release-name": "web"});
+        });
+    });
+
+    let window = shop.during(|cluster| {
+        for number in [2, 3] {
+            cluster.create("helm", &record(number), with_status("pending-upgrade"));
+            cluster.edit("helm", LOGIN, |login| login["metadata"]["labels"] = json!({"version": number.to_string()}));
+            cluster.edit("helm", &record(number), |record| record["metadata"]["labels"]["status"] = "deployed".into());
+        }
+    });
+    let preview = shop.run(&format!("{UNDO} -n shop --revisions {window} --revert")).await;
+
+    assert!(preview.text.contains("`helm rollback web 1 -n shop`"), "{}", preview.text);
+}

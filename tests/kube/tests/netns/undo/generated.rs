@@ -19,6 +19,8 @@ const SMOKE_SEED: u64 = 1;
 const PAUSE: Duration = Duration::from_secs(7);
 const MAX_COMMANDS: usize = 4;
 const KUBECTL: &str = "kubectl -n shop";
+const STALE_SLICES: &str =
+    "kubernetes.io/service-name=legacy,endpointslice.kubernetes.io/managed-by=endpointslice-controller.k8s.io";
 const SPEC_SCHEMA: &str = "/spec/versions/0/schema/openAPIV3Schema/properties/spec/properties";
 /// The rows of a plan that leave nothing of their object to the operator.
 const COMPLETE_ACTIONS: [&str; 7] = ["restore", "replace", "rescue", "revert", "remove", "gone", "exists"];
@@ -90,6 +92,12 @@ fn content(mut object: Value) -> Value {
     }
     object["metadata"] = json!({"uid": metadata["uid"], "labels": metadata["labels"], "annotations": annotations});
     object
+}
+
+/// Returns the kubectl command that a refusal asks for first.
+fn remedy_of_refusal(output: &str) -> Option<&str> {
+    let mut refusals = output.lines().filter(|line| line.starts_with("refuse") && line.contains(", first "));
+    refusals.find_map(|line| super::suggested(line, "kubectl").ok())
 }
 
 impl Application {
@@ -231,6 +239,12 @@ impl Application {
             transcript = format!("{transcript}$ {command}\n{output}");
 
             let has_succeeded = output.ends_with("SUCCEEDED\n");
+            if !has_succeeded && let Some(remedy) = remedy_of_refusal(&output) {
+                self.shop.sh(remedy)?;
+                transcript = format!("{transcript}$ {remedy}\n");
+                continue;
+            }
+
             let mut offers = output.lines().filter(|line| !line.starts_with("To take this back")).rev();
             let offer = offers
                 .find_map(|line| super::suggested(line, "control-plane undo").ok().filter(|next| *next != command));
@@ -273,6 +287,9 @@ impl Application {
             }
             Ok(())
         })?;
+
+        let stale = self.shop.sh(&format!("{KUBECTL} get endpointslices --output name --selector {STALE_SLICES}"))?;
+        ensure!(stale.is_empty(), "the Service without a selector still routes through {stale}after\n{output}");
 
         for manifest in named {
             println!("named, and not restored: {}", reference(manifest));

@@ -19,6 +19,7 @@ impl Selector<'_> {
     /// Returns [`World::helm_changes`].
     pub(super) fn helm_changes(&self, changes: &Changes<'_>, world: &World) -> Result<BTreeMap<Name, HelmChange>> {
         let mut records = BTreeMap::<(&str, &str), Records<'_>>::new();
+        let mut revisions = BTreeMap::<(&str, &str), HelmRevision>::new();
         let mut found = BTreeMap::new();
 
         for change in changes.all.iter().filter(|change| matches!(change.cause, Cause::Request(_))) {
@@ -29,10 +30,18 @@ impl Selector<'_> {
 
             let records = records.entry((namespace, release)).or_insert_with(|| self.records(namespace, release));
             let revision = self.pending_revision(records, change.moment.revision)?;
+            if let Some(revision) = &revision {
+                revisions.entry((namespace, release)).or_insert_with(|| revision.clone()).include(revision);
+            }
+
             if revision.is_some() || self.has_helm_as_author(change)? {
                 let helm_change = HelmChange { release: release.clone(), namespace: namespace.into(), revision };
                 found.entry(change.name.clone()).or_insert(helm_change);
             }
+        }
+
+        for change in found.values_mut().filter(|change| change.revision.is_some()) {
+            change.revision = revisions.get(&(change.namespace.as_str(), change.release.as_str())).cloned();
         }
         Ok(found)
     }
@@ -61,7 +70,7 @@ impl Selector<'_> {
 
         let release = record.helm_release().unwrap_or_default();
         let next_record = record.sibling(&record.resource, &format!("{HELM_PREFIX}{release}.v{}", number + 1));
-        Ok(Some(HelmRevision { previous, next_record }))
+        Ok(Some(HelmRevision { number: *number, previous, next_record }))
     }
 
     fn has_helm_as_author(&self, change: &Change<'_>) -> Result<bool> {
