@@ -121,6 +121,8 @@ pub(crate) struct Timeline<'a> {
     pub(crate) stalls: Vec<Stall>,
     /// When each deletion began, in order. For one that began before the window, when it ended.
     pub(crate) deletions: Vec<(Name, Moment)>,
+    /// The followed objects that were deleted after the window, and have not been restored.
+    pub(crate) later_deletions: BTreeMap<Name, Uid>,
     /// The revisions that deleted a Node whose kubelet had stopped reporting.
     pub(crate) deletions_of_silent_nodes: BTreeSet<i64>,
     /// The revision of the last restore of the whole cluster that discarded changes. It invalidates the timeline.
@@ -146,6 +148,7 @@ impl<'a> Timeline<'a> {
             adoptions: BTreeMap::new(),
             stalls: Vec::new(),
             deletions: Vec::new(),
+            later_deletions: BTreeMap::new(),
             deletions_of_silent_nodes: BTreeSet::new(),
             rollback: None,
             spool: Spool::new()?,

@@ -36,8 +36,8 @@ impl Author {
     }
 
     fn is_program(&self, edits: usize) -> bool {
-        let is_kubectl = self.manager().is_some_and(|manager| manager.starts_with("kubectl"));
-        edits > if is_kubectl { MAX_KUBECTL_EDITS } else { MAX_EDITS }
+        let may_be_kubectl = self.manager().is_none_or(|manager| manager.starts_with("kubectl"));
+        edits > if may_be_kubectl { MAX_KUBECTL_EDITS } else { MAX_EDITS }
     }
 
     pub(crate) fn is(&self, name: &str) -> bool {

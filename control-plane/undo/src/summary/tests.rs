@@ -20,13 +20,13 @@ fn a_slow_cascade_is_one_burst_and_churn_is_none() {
         timeline.write("deployments/shop/web", json!({}));
         timeline.write("replicasets/shop/web", owned_by("deployments/shop/web"));
         timeline.write("secrets/shop/login", json!({}));
-        timeline.write("configmaps/shop/state", json!({}));
+        timeline.write("configmaps/shop/state", by("operator", json!({})));
     };
 
     let items = summarize(before, |timeline| {
         timeline.remove("deployments/shop/web");
         for turn in 0..20 {
-            timeline.write("configmaps/shop/state", json!({"data": {"turn": turn.to_string()}}));
+            timeline.write("configmaps/shop/state", by("operator", json!({"data": {"turn": turn.to_string()}})));
         }
         timeline.remove("replicasets/shop/web");
         timeline.write("secrets/shop/login", json!({"data": {"password": "bmV3"}}));

@@ -37,12 +37,21 @@ impl Timeline<'_> {
         match event {
             // A restore of the whole cluster has taken these back.
             Event::Restore(restored) => followed.retain(|_, version| version.revision <= restored),
-            Event::Delete(name) => drop(followed.remove(&name)),
+            Event::Delete(name) => self.later_deletions.extend(followed.remove(&name).map(|last| (name, last.uid))),
+            Event::Put { name, .. } if !followed.contains_key(&name) && !self.later_deletions.contains_key(&name) => {}
             Event::Put { name, stored, .. } => {
-                let Some(previous) = followed.remove(&name) else { return Ok(()) };
                 let plain = self.keyring.decrypt(&name, stored).unwrap_or_default();
                 let version = Version::new(moment.revision, self.spool.push(stored)?, &plain);
+
+                let Some(previous) = followed.remove(&name) else {
+                    let is_restored = version.state == State::Live && self.later_deletions[&name] == version.uid;
+                    if is_restored {
+                        self.later_deletions.remove(&name);
+                    }
+                    return Ok(());
+                };
                 if version.uid != previous.uid || version.state != State::Live {
+                    self.later_deletions.insert(name, previous.uid);
                     return Ok(());
                 }
 

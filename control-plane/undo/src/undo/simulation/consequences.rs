@@ -254,3 +254,19 @@ async fn an_undo_of_two_upgrades_rolls_back_to_before_both() {
 
     assert!(preview.text.contains("`helm rollback web 1 -n shop`"), "{}", preview.text);
 }
+
+#[tokio::test(start_paused = true)]
+async fn an_owned_object_that_an_operator_deletes_later_is_named_with_its_command() {
+    let shop = shop_with_a_widget();
+    shop.during(|cluster| give_owner(cluster, LOGIN, WIDGET));
+    let window = shop.during(|cluster| set(cluster, PERSON, WIDGET, "/spec/size", 0));
+    shop.during(|cluster| cluster.delete(LOGIN));
+    let undo = format!("{UNDO} -n shop --revisions {window} --revert");
+
+    let outcome = shop.apply(&undo).await;
+
+    let row = outcome.text.lines().find(|line| line.contains("secrets/login"));
+    let command = row.and_then(|row| row.split('`').nth(1)).unwrap_or_else(|| panic!("{outcome:#?}"));
+    assert!(shop.apply(command).await.is_ok());
+    assert!(!shop.run(&undo).await.text.contains("secrets/login"));
+}

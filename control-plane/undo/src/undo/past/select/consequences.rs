@@ -47,6 +47,12 @@ pub(in crate::undo) fn add_consequences(
     selection: &mut Selection,
 ) -> Result<()> {
     for (name, mistake) in std::mem::take(&mut selection.exposed) {
+        if timeline.later_deletions.contains_key(&name) && !selection.world.past.contains_key(&name) {
+            let command = request.commands.undo(&name, &[]);
+            let reason = format!("it was deleted after the edit that it depends on; to restore it, run {command}");
+            selection.left_out.objects.insert(name.clone(), reason);
+        }
+
         let (Some(edits), Some(exposed)) = (timeline.edits.get(&name), timeline.at(&name, mistake)) else { continue };
 
         // A deleted object returns in its last state, unless `--revert` asks for more.
