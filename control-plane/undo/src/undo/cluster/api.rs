@@ -62,7 +62,7 @@ async fn decoding_problem(api: &Client, name: &Name, api_version: &str, plain: &
                 return Ok(None);
             }
             Err(kube::Error::Api(status)) if [400, 404, 405, 415].contains(&status.code) => {}
-            response => return response.map(|_| None).map_err(failed("check an object")),
+            response => return response.map(|_| None).map_err(failed("have the API server check an object")),
         }
     }
     // The API server's own message could quote the object.

@@ -121,7 +121,7 @@ pub(super) enum Uninstall {
 /// Takes the deletions of a release's records, oldest first.
 pub(super) fn uninstall(all: Vec<Deletion>) -> Uninstall {
     if let Some(problem) = all.last().and_then(|deletion| deletion.object.as_ref()?.problem.as_ref()) {
-        return Uninstall::Unreadable(problem.to_string());
+        return Uninstall::Unreadable(problem.clone());
     }
 
     let mut found = uninstalls(all);
