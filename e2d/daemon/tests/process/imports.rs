@@ -112,3 +112,24 @@ fn etcdctl_snapshot_is_imported_and_exported_for_rollback() -> Result<()> {
     plain.kill()?;
     cluster.finish(&base_log_gate())
 }
+
+/// S2
+#[test]
+fn restore_from_takes_a_snapshot_file_and_waits_while_it_is_missing() -> Result<()> {
+    let snapshot = fixture_path("old-plain/etcd.snapshot.1795339717");
+    let mut from_file = Cluster::new("restore-from-file", EtcdVersion::V3_6, 1)?;
+    let mut from_stdin = Cluster::new("restore-from-stdin", EtcdVersion::V3_6, 1)?;
+
+    from_file.serve_with(&["--restore-from", &format!("file://{snapshot}")])?;
+    assert_matches_fixture(&from_file, "old-plain")?;
+
+    from_stdin.start_with(0, &["--restore-from", "file:///e2d-waits-for-upload"])?;
+    from_stdin
+        .wait_status(0, "the missing file", |status| status["failures"].to_string().contains("waits-for-upload"))?;
+    from_stdin.sh(0, &format!("cat {snapshot} | e2d snapshot import /dev/stdin"))?;
+    from_stdin.wait_serving(0)?;
+    assert_matches_fixture(&from_stdin, "old-plain")?;
+
+    from_file.finish(&base_log_gate())?;
+    from_stdin.finish(&base_log_gate().allow("ImportFailed", "the source does not exist"))
+}

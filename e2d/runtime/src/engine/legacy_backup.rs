@@ -116,6 +116,22 @@ pub async fn open_source(text: &str, login: &AwsOptions) -> Result<ImportSource,
     open_newest(&named, login).await
 }
 
+/// Opens a location that is one file or object. Returns `None` for a directory or a prefix, and if it cannot be read.
+pub(crate) async fn open_single(location: &Location, login: &AwsOptions) -> Option<ImportSource> {
+    if let Location::Directory(path) = location {
+        let file = tokio::fs::File::open(path).await.ok().filter(|_| path.is_file())?;
+        return Some(ImportSource { name: path.to_string(), body: Box::new(file) });
+    }
+
+    let url = location.to_string();
+    let (parent, name) = url.trim_end_matches('/').rsplit_once('/')?;
+    let backups = open_store(&Location::parse(parent).ok()?, login).ok()?;
+    let key = Key::new(name).ok()?;
+
+    let download = backups.open(&key).await.ok()?;
+    Some(ImportSource { name: backups.describe(&key), body: download.body })
+}
+
 /// Uploads a backup as an e2d snapshot, which is not verified yet. The database is staged in an unnamed file in
 /// `scratch`.
 pub async fn import(

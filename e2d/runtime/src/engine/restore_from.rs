@@ -4,6 +4,7 @@
 
 pub(crate) mod origin;
 
+use super::legacy_backup::{self, ImportSource};
 use crate::code::Code;
 use crate::config::{RestoreFrom, RestorePoint, SiteConfig};
 use crate::node::auth::{self, InspectError};
@@ -106,6 +107,16 @@ impl From<ScopeError> for RestoreFromError {
             other => Self::Epoch(other),
         }
     }
+}
+
+/// Returns the source if it is a snapshot file, such as that of `etcdctl snapshot save`, and not a store.
+///
+/// A file has only one point in time, so it is never taken for another that the settings ask for.
+pub(crate) async fn open_file(settings: &RestoreFrom) -> Option<ImportSource> {
+    if settings.as_of.is_some() || !matches!(settings.point, RestorePoint::Latest) {
+        return None;
+    }
+    legacy_backup::open_single(&settings.access.url, &settings.access.aws).await
 }
 
 /// The backup to import.

@@ -80,7 +80,9 @@ table! {
     RESTORE_FROM: StoreUrl = Decl::new(Section::Snapshots, "restore-from", "URL", "Bootstrap a new cluster from the backups in another store")
         .detail(
             "The other store may be a replica or a running cluster's primary store, and is only read. `snapshot-url` \
-             must be empty. Set this on every node. It is ignored once `snapshot-url` has a lineage.",
+             must be empty. Set this on every node. It is ignored once `snapshot-url` has a lineage. The URL may also \
+             name a snapshot file, such as that of `etcdctl snapshot save`. While the source cannot be read, the nodes \
+             wait, and `e2d snapshot import` can give them another.",
         )
         .allowed("file://DIR/, s3://BUCKET/PREFIX/, az://CONTAINER/PREFIX/, gs://BUCKET/PREFIX/ or none", "s3://backups-dr/prod/")
         .parse_with(store::parse);

@@ -24,6 +24,8 @@ pub(super) async fn run(checks: &mut Checks, config: &RunConfig) {
     if let Some(settings) = &config.cluster.restore_from {
         if let Ok(Some(object)) = lineage::read(&*primary.store).await {
             ignored_source(checks, &primary, &object.bytes, settings).await;
+        } else if let Some(file) = Box::pin(restore_from::open_file(settings)).await {
+            checks.ok("restore source", format!("{} can be opened; only the import checks its content", file.name));
         } else {
             let selected = Box::pin(restore_from::select(settings, site, &site.data_dir)).await;
             let detail =

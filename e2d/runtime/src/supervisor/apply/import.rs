@@ -22,7 +22,7 @@ impl Executor {
     /// Copies an external backup into this cluster's backup store as a snapshot, and verifies it. Restoring it is a
     /// separate action.
     ///
-    /// The source is another cluster's store if `--restore-from` is set, and otherwise the newest backup written by the
+    /// The source is a snapshot file or another cluster's store if `--restore-from` is set, and otherwise the newest backup written by the
     /// legacy Go implementation of e2d.
     async fn try_import(&self, world: &World) -> Result<(), String> {
         let site = &self.context.config.site;
@@ -31,7 +31,13 @@ impl Executor {
         let store = self.context.store.as_ref().ok_or("no backup store is configured")?;
         let node = world.node().ok_or("this node has no ID yet")?;
 
-        if let Some(settings) = &self.context.config.cluster.restore_from {
+        let source = self.context.config.cluster.restore_from.as_ref();
+        let file = match source {
+            Some(settings) => restore_from::open_file(settings).await,
+            None => Some(legacy_backup::open_newest(&site.store, &site.aws).await.map_err(|error| chain(&error))?),
+        };
+
+        if let (Some(settings), None) = (source, &file) {
             let flag = if settings.as_of.is_some() { "--restore-as-of" } else { "--restore-from" };
             let failed = |error| format!("{flag}: {}", chain(&error));
             let selected = restore_from::select(settings, site, scratch).await.map_err(failed)?;
@@ -47,14 +53,18 @@ impl Executor {
             return Ok(());
         }
 
-        let legacy = legacy_backup::open_newest(&site.store, &site.aws).await.map_err(|error| chain(&error))?;
+        let legacy = file.ok_or("there is nothing to import")?;
         let backup = legacy.name.clone();
         let imported =
             legacy_backup::import(legacy, site.ca_key.as_deref(), &site.etcd_auth, (&**store, keys), scratch).await;
         let snapshot = imported.map_err(|error| chain(&error))?;
         self.context.engine()?.verify(&**store, &snapshot, node).await.map_err(|error| error.to_string())?;
 
-        tracing::info!(backup, archive = %snapshot.id, "imported Go e2d backup");
+        if source.is_some() {
+            tracing::info!(backup, archive = %snapshot.id, "imported a snapshot file");
+        } else {
+            tracing::info!(backup, archive = %snapshot.id, "imported Go e2d backup");
+        }
         Ok(())
     }
 }
