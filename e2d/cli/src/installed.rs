@@ -10,6 +10,7 @@ use clap::ArgMatches;
 use clap::CommandFactory as _;
 use e2d_runtime::config::key::Decl;
 use e2d_runtime::config::keys;
+use e2d_runtime::config::mounted::Mounted;
 use e2d_terminal::installed::{self, SUPERVISOR_UNIT, Selection, Service, UNIT_VARIABLE};
 use std::convert::Infallible;
 use std::ffi::OsString;
@@ -29,6 +30,8 @@ const RUNUSER: &str = "/usr/sbin/runuser";
 
 /// Replaces this process if the command is to use an installed service. Only the `e2d` binary may call this.
 pub fn adopt_installed_service(arguments: &[OsString]) -> Result<(), Failure> {
+    adopt_renewed_credentials(arguments)?;
+
     // `execute` reports a usage error.
     let mut root = Cli::command();
     let Ok(matches) = root.try_get_matches_from_mut(arguments) else { return Ok(()) };
@@ -62,6 +65,28 @@ pub fn adopt_installed_service(arguments: &[OsString]) -> Result<(), Failure> {
             Err(Failure::with_hint(Exit::TryAgain, error, hint).reason(Code::ServiceUnknown))
         }
     }
+}
+
+/// In a Pod, the environment has the credentials with which the container started.
+fn adopt_renewed_credentials(arguments: &[OsString]) -> Result<(), Failure> {
+    let mounted = Mounted::read().unwrap_or_else(|error| {
+        note(&format!("warning: cannot read E2D_ENV_DIRS: {error}; changes of these settings need a restart"));
+        Mounted::default()
+    });
+    let renewed = mounted.renewed_credentials();
+    if renewed.is_empty() {
+        return Ok(());
+    }
+
+    let failed = |error| Failure::failed(error).reason(e2d_runtime::code::Code::ReexecFailed);
+    let mut command = Command::new(std::env::current_exe().map_err(failed)?);
+    for (name, value) in renewed {
+        match value {
+            Some(value) => command.env(name, value),
+            None => command.env_remove(name),
+        };
+    }
+    Err(failed(command.args(&arguments[1..]).exec()))
 }
 
 fn innermost<'a>(command: &'a clap::Command, matches: &'a ArgMatches) -> (&'a clap::Command, &'a ArgMatches) {

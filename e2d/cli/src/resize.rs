@@ -4,6 +4,7 @@ mod follow;
 mod render;
 
 use super::cluster_request::WaitArgs;
+use super::code::CoreCode;
 use super::exit::Failure;
 use super::output::{Format, json, note, print};
 use super::rpc;
@@ -11,10 +12,17 @@ use super::site::SiteArgs;
 use super::snapshot::until_interrupted;
 use clap::Args;
 use e2d_runtime::admin::Target;
+use e2d_runtime::config::mounted::is_in_chart;
 use e2d_runtime::config::value;
 use e2d_runtime::proto::ResizeRequest;
 use e2d_runtime::proto::resize_request::Change;
 use e2d_terminal::conventions::{Flags as _, dry_run_by_default};
+use std::time::{Duration, Instant};
+use tokio::time::sleep;
+
+/// Less than the timeout of a request.
+const SPARE_TIMEOUT: Duration = Duration::from_secs(100);
+const RETRY_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Arguments of `e2d resize`.
 #[derive(Debug, Clone, Args)]
@@ -84,16 +92,31 @@ impl DrainArgs {
 }
 
 fn run(site: &SiteArgs, change: &Change, yes: bool, wait_args: &WaitArgs) -> Result<(), Failure> {
-    let message = ResizeRequest { change: Some(change.clone()), dry_run: !yes };
-    let request = match change {
-        Change::Undrain(_) => tonic::Request::new(message),
-        Change::Size(_) | Change::Drain(_) => Target::Leader.request(message),
+    let request = || {
+        let message = ResizeRequest { change: Some(change.clone()), dry_run: !yes };
+        match change {
+            Change::Undrain(_) => tonic::Request::new(message),
+            Change::Size(_) | Change::Drain(_) => Target::Leader.request(message),
+        }
     };
-    let reply = rpc::call(site, async |mut client| client.resize(request).await)?;
+
+    // New Pods become spares only once DNS has their names.
+    let waits = yes && !wait_args.no_wait;
+    let spare_timeout = if waits && is_in_chart() { SPARE_TIMEOUT.min(wait_args.timeout) } else { Duration::ZERO };
+    let deadline = Instant::now() + spare_timeout;
+
+    let reply = rpc::call(site, async |mut client| {
+        loop {
+            match client.resize(request()).await {
+                Err(status) if lacks_spares(&status) && Instant::now() < deadline => sleep(RETRY_INTERVAL).await,
+                other => return other,
+            }
+        }
+    })?;
     if let Some(warning) = render::warning(&reply) {
         note(&warning);
     }
-    let waits = yes && !wait_args.no_wait;
+
     if waits {
         until_interrupted(follow::until_done(&rpc::socket(site)?, change, &reply, wait_args.timeout))?;
     }
@@ -102,4 +125,8 @@ fn run(site: &SiteArgs, change: &Change, yes: bool, wait_args: &WaitArgs) -> Res
         Format::Table if waits => render::outcome(change, &reply),
         Format::Table => render::plan(change, &reply),
     })
+}
+
+fn lacks_spares(status: &tonic::Status) -> bool {
+    e2d_runtime::admin::reason(status) == Some(&CoreCode::ResizeNeedsSpares.to_string())
 }

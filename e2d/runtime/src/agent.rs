@@ -165,7 +165,7 @@ async fn listen(context: &Context, service: AdminService) -> Result<(), Failure>
 
     let listeners = [
         (config.metrics_addr, Endpoints::Agent { disks }, "--metrics-addr"),
-        (config.probe_addr, Endpoints::Probes { last_move }, "--probe-addr"),
+        (config.probe_addr, Endpoints::Probes { last_move, has_login: None }, "--probe-addr"),
     ];
     for (address, endpoints, flag) in listeners {
         let Some(address) = address else { continue };

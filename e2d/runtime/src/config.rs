@@ -17,6 +17,7 @@ mod file;
 pub mod iam;
 pub mod key;
 pub mod keys;
+pub mod mounted;
 mod network;
 mod raw;
 pub mod reference;

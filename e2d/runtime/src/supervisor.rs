@@ -8,6 +8,7 @@ mod address;
 mod apply;
 mod context;
 mod convert;
+mod corrections;
 #[cfg(feature = "ec2")]
 mod ec2;
 mod event;
@@ -148,6 +149,9 @@ async fn serve(config: RunConfig, signals: signals::Signals) -> Result<AfterLoop
     let listeners = listen(&context, service.clone()).await?;
     tasks.spawn(renewal::watch_files(context.clone(), events.clone()));
     tasks.spawn(address::watch(context.clone(), events.clone()));
+    if crate::config::mounted::is_in_chart() {
+        tasks.spawn(corrections::watch(service.picture.clone(), events.clone()));
+    }
 
     let gossip = gossip::GossipHandle::new(context.clone(), events.clone(), tasks.clone(), service);
     let reconciler = Reconciler::new(context, files, executor, observers, gossip, state_sender);
@@ -248,7 +252,8 @@ async fn listen(context: &Context, service: admin::AdminService) -> Result<Vec<J
 
     if let Some(address) = network.probe() {
         let probes = http::listen(address).await.map_err(|error| listen_failed(error, "--probe-addr"))?;
-        let endpoints = http::Endpoints::Probes { last_move: http::peer_moves::follow(service.picture.clone()) };
+        let last_move = http::peer_moves::follow(service.picture.clone());
+        let endpoints = http::Endpoints::Probes { last_move, has_login: Some(context.etcd_session.is_some()) };
         let published = http::ServerState { published: service.picture.clone(), endpoints };
         listeners.push(tokio::spawn(http::serve(probes, None, published)));
     }

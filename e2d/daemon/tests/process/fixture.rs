@@ -403,6 +403,10 @@ impl Cluster {
         self.nodes[n].process.as_mut().context("the node is not running")?.signal(signal)
     }
 
+    pub(crate) fn e2d_pid(&self, n: usize) -> Result<u32> {
+        Ok(self.nodes[n].process.as_ref().context("the node is not running")?.pid())
+    }
+
     /// Waits until a node's e2d exits, and returns its exit code.
     pub(crate) fn wait_exit(&mut self, n: usize) -> Result<Option<i32>> {
         let mut process = self.nodes[n].process.take().context("the node is not running")?;

@@ -23,6 +23,7 @@ mod key_restores;
 mod keys;
 mod listeners;
 mod lost_backups;
+mod mounted;
 mod old_versions;
 mod operator_commands;
 mod port_gate;

@@ -8,6 +8,7 @@ use super::error::{ConfigError, InvalidConfigError, Origin, ValueError, Warning}
 use super::file::{ConfigFile, Entry};
 use super::key::{Decl, Key, Shape};
 use super::keys;
+use super::mounted::DIRECTORIES_VARIABLE;
 use super::suspicious;
 use e2d_terminal::spelling;
 use std::ffi::{OsStr, OsString};
@@ -101,7 +102,7 @@ impl RawConfig {
 
     /// Returns a warning for each `E2D_*` variable that matches no key.
     pub(super) fn unknown_variables(&self) -> Vec<Warning> {
-        let known: Vec<String> = keys::known().flat_map(Decl::variables).collect();
+        let known: Vec<String> = keys::known().flat_map(Decl::variables).chain([DIRECTORIES_VARIABLE.into()]).collect();
         // The shared prefix would make any two short names look alike.
         let suffixes = || known.iter().filter_map(|variable| variable.strip_prefix(PREFIX));
 

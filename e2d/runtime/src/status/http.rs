@@ -1,5 +1,5 @@
 //! Serves `/metrics`, `/metrics/etcd`, `/healthz` and `/readyz`, over plain HTTP on loopback or over mutual TLS.
-//! `--probe-addr` serves only the last two and `/peers-stable-seconds`, over plain HTTP.
+//! `--probe-addr` serves only the last two, `/peers-stable-seconds` and `/has-etcd-login`, over plain HTTP.
 //!
 //! Only GET and HEAD are allowed. Timeouts and limits on headers and connections bound what a client can cost (S22).
 
@@ -53,6 +53,7 @@ pub async fn listen(address: SocketAddr) -> Result<TcpListener, ListenError> {
 /// The path at which etcd's own metrics are proxied. etcd's metrics listener checks no client certificate, and a
 /// certificate that its other listeners accept gives full access to the data.
 const ETCD_METRICS_PATH: &str = "/metrics/etcd";
+const LOGIN_PATH: &str = "/has-etcd-login";
 const PEERS_STABLE_PATH: &str = "/peers-stable-seconds";
 /// The timeout for scraping etcd's metrics.
 const ETCD_SCRAPE_TIMEOUT: Duration = Duration::from_secs(5);
@@ -60,8 +61,9 @@ const ETCD_SCRAPE_TIMEOUT: Duration = Duration::from_secs(5);
 /// What a listener serves.
 #[derive(Clone)]
 pub(crate) enum Endpoints {
-    /// Only `/healthz` and `/readyz`, whose replies are constant text, and the time since a peer moved.
-    Probes { last_move: peer_moves::LastMove },
+    /// Only `/healthz` and `/readyz`, whose replies are constant text, the time since a peer moved, and whether a
+    /// node could continue if etcd's authentication were turned on.
+    Probes { last_move: peer_moves::LastMove, has_login: Option<bool> },
     /// Also an agent's metrics.
     Agent { disks: Arc<Disks> },
     /// Also the metrics, including those of the etcd in this data directory.
@@ -125,7 +127,10 @@ async fn serve_connection(stream: impl AsyncRead + AsyncWrite + Unpin, state: Se
         async move {
             let (method, path) = (request.method(), request.uri().path());
             let (data_dir, disks) = match endpoints {
-                Endpoints::Probes { last_move } => {
+                Endpoints::Probes { has_login: Some(has_login), .. } if path == LOGIN_PATH && is_read_only(method) => {
+                    return Ok(Response::new(Full::new(Bytes::from(format!("{has_login}\n")))));
+                }
+                Endpoints::Probes { last_move, .. } => {
                     let stable_for = last_move.borrow().map(|moved_at| moved_at.elapsed());
                     return Ok(respond_to_probe(method, path, &current, stable_for));
                 }

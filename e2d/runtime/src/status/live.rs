@@ -54,7 +54,11 @@ impl PublishedState {
             store.lag_revisions = Some(lag.revisions);
             store.lag_seconds = lag.seconds;
         }
-        StatusReply { health: Some(health::assess(&reply, now)), fixes: fix::list(&reply, now), ..reply }
+
+        let mut reply =
+            StatusReply { health: Some(health::assess(&reply, now)), fixes: fix::list(&reply, now), ..reply };
+        reply.advice.extend(super::pod::advice(&reply));
+        reply
     }
 }
 

@@ -126,7 +126,8 @@ table! {
     PROBE_ADDR: Listen = Decl::new(Section::Network, "probe-addr", "ADDR", "Listen address for `/healthz` and `/readyz` over plain HTTP")
         .detail(
             "For a kubelet or load balancer, which has no client certificate. It also serves `/peers-stable-seconds`, \
-             the time since a peer appeared at a new address, but no metrics, and so needs neither TLS nor `--insecure`. `0.0.0.0` means the `host` address.",
+             the time since a peer appeared at a new address, and `/has-etcd-login`, whether the node has credentials \
+             for etcd. It serves no metrics, and so needs neither TLS nor `--insecure`. `0.0.0.0` means the `host` address.",
         )
         .allowed(LISTEN, "0.0.0.0:7979")
         .parse_with(probe);
