@@ -7,10 +7,14 @@ imagePullSecrets: []
 # A file:// store must be on a volume in extraVolumes that all members share.
 snapshotUrl: ""
 
+# Starts a new cluster from the URL of another backup store or of a snapshot file. snapshotUrl must then be empty.
+# With `upload`, the members wait until you send them a file.
+restoreFrom: ""
+
 # An existing Secret whose entry `backup.key` encrypts the backups.
 keySecret: ""
 
-# An existing Secret of environment variables, such as AWS_ACCESS_KEY_ID.
+# An existing Secret of environment variables, such as AWS_ACCESS_KEY_ID. Renewed credentials need no restart.
 envSecret: ""
 
 # Any other setting, such as E2D_SNAPSHOT_INTERVAL: "30m". Values are literal strings.
@@ -48,7 +52,7 @@ auth:
   # During a rotation, the entry that has the old password.
   previousKey: ""
 
-# Kubernetes does not let an upgrade change these.
+# Kubernetes does not let an upgrade change these. For a larger size, Helm prints the steps.
 persistence:
   # Enough for the default quota of 8 GiB and a restore drill. For another quota, allow 2.25 times as much, plus 1.5 GiB.
   size: 20Gi
@@ -95,7 +99,9 @@ terminationGracePeriodSeconds: 120
 resources:
   requests: {cpu: 100m, memory: 256Mi}
 
-# Keep the same user for the life of the volumes. On OpenShift, set the three IDs to null.
+# Leaves the three IDs below to OpenShift.
+openshift: false
+# Keep the same user for the life of the volumes.
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 65532
@@ -109,8 +115,11 @@ securityContext:
 
 # An existing ServiceAccount for the members, such as one with an IAM role. Its API token is not mounted.
 serviceAccountName: ""
+# For the Pods of the members and of the Jobs.
 podAnnotations: {}
 podLabels: {}
+# Overrides podAnnotations for the Jobs, which never end while a service mesh's sidecar runs.
+jobPodAnnotations: {}
 
 extraVolumes: []
 extraVolumeMounts: []

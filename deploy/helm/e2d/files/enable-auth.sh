@@ -12,6 +12,17 @@ case $password in
     ;;
 esac
 
+# A member that started without the password would be unready until its Pod is replaced.
+members_have_password() {
+    for endpoint in $(echo "$ETCDCTL_ENDPOINTS" | tr , ' '); do
+        host=${endpoint#*://}
+        if [ "$(wget -q -Y off -T 2 -O - "http://${host%:*}:7979/has-etcd-login" 2>/dev/null)" = false ]; then
+            echo "waiting for ${host%%.*} to restart with the password"
+            return 1
+        fi
+    done
+}
+
 enable_auth() {
     status=$(ETCDCTL_USER=root ETCDCTL_PASSWORD=$password etcdctl auth status --write-out=json) || return
     case $status in *'"enabled":true'*) return ;; esac
@@ -22,7 +33,7 @@ enable_auth() {
 
 # etcd is open until this succeeds, so the Job's own backoff would be too slow.
 attempts=0
-until enable_auth; do
+until members_have_password && enable_auth; do
     attempts=$((attempts + 1))
     sleep $((attempts < 300 ? 1 : 30))
 done

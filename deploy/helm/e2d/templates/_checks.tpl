@@ -15,6 +15,13 @@
     {{- fail "a file:// store must be on a volume that all members share; add it to extraVolumes and extraVolumeMounts" }}
   {{- end }}
 
+  {{- if and .restoreFrom (not (regexMatch "^(upload$|(s3|az|gs)://[^/]|file:///)" .restoreFrom)) }}
+    {{- fail "restoreFrom must be the URL of a backup store or a snapshot file; for a file on your own machine, use: --set restoreFrom=upload" }}
+  {{- end }}
+  {{- if and .restoreFrom (eq (trimSuffix "/" (toString .restoreFrom)) (trimSuffix "/" .snapshotUrl)) }}
+    {{- fail "restoreFrom is the release's own store, which new members restore by themselves; remove it, or set snapshotUrl to an empty prefix" }}
+  {{- end }}
+
   {{- if and .tls.secret .tls.issuerRef }}
     {{- fail "set either tls.secret or tls.issuerRef, not both" }}
   {{- end }}
@@ -42,6 +49,50 @@
   {{- end }}
 {{- end }}
 
+{{- /* Fails if another alias of this chart has the same name. All the charts of a release share `.Release`. */}}
+{{- define "e2d.checkName" }}
+  {{- $name := (include "e2d.cluster" . | fromJson).name }}
+  {{- $key := printf "e2d/%s" $name }}
+  {{- with get .Release $key }}
+    {{- if ne . $.Template.BasePath }}
+      {{- fail (printf "two copies of this chart would both be named %s; add: --set %s.fullnameOverride=%s-%s" $name $.Chart.Name $.Release.Name (lower $.Chart.Name)) }}
+    {{- end }}
+  {{- end }}
+  {{- $_ := set .Release $key .Template.BasePath }}
+{{- end }}
+
+{{- /* Fails with the steps that work if an upgrade would be refused by Kubernetes, or have no effect. */}}
+{{- define "e2d.checkUpgrade" }}
+  {{- $cluster := include "e2d.cluster" . | fromJson }}
+  {{- $kubectl := printf "kubectl --namespace %s" .Release.Namespace }}
+  {{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace $cluster.name }}
+  {{- $claim := dig "spec" "volumeClaimTemplates" (list dict) $set | first }}
+
+  {{- if hasKey (dig "metadata" "annotations" dict $claim) "e2d/size" }}
+    {{- $size := dig "spec" "resources" "requests" "storage" "" $claim }}
+    {{- $before := include "e2d.bytes" $size | int64 }}
+    {{- $after := include "e2d.bytes" .Values.persistence.size | int64 }}
+    {{- if and $before (lt $after $before) }}
+      {{- fail (printf "the volumes have %s, and cannot shrink; add: --set persistence.size=%s" $size $size) }}
+    {{- else if and $before (gt $after $before) }}
+      {{- $claims := list }}
+      {{- range until (dig "metadata" "annotations" "e2d/size" "" $claim | int) }}
+        {{- $claims = append $claims (printf "data-%s-%d" $cluster.name .) }}
+      {{- end }}
+      {{- $patch := dict "spec" (dict "resources" (dict "requests" (dict "storage" .Values.persistence.size))) | toJson }}
+      {{- fail (printf "the volumes have %s. To enlarge them, their StorageClass must allow expansion. Run these, and then repeat this command:\n  %s patch pvc %s --patch '%s' &&\n  %s delete statefulset %s --cascade=orphan" $size $kubectl (join " " $claims) $patch $kubectl $cluster.name) }}
+    {{- end }}
+
+    {{- if and .Values.restoreFrom (dig "status" "readyReplicas" 0 $set) }}
+      {{- $settings := lookup "v1" "ConfigMap" .Release.Namespace (printf "%s-settings" $cluster.name) }}
+      {{- $wanted := get (include "e2d.settings" . | fromJson) "E2D_RESTORE_FROM" }}
+      {{- if ne (dig "data" "E2D_RESTORE_FROM" "" $settings) $wanted }}
+        {{- fail "restoreFrom only starts a new cluster, and this one already serves; install another release, with an empty prefix as snapshotUrl" }}
+      {{- end }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+
 {{- /*
 Returns the annotations of the claim template as JSON: the cluster's size, and the form of its peer URLs.
 
@@ -54,7 +105,9 @@ renders. Helm can look at the StatefulSet, and so explain the refusal.
   {{- $peers := printf "%s://%s" $cluster.scheme $cluster.domain }}
 
   {{- $current := dict }}
+  {{- $isDown := false }}
   {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace $cluster.name }}
+    {{- $isDown = and .spec.replicas (not (dig "status" "readyReplicas" 0 .)) }}
     {{- $current = .spec.volumeClaimTemplates | default (list dict) | first | dig "metadata" "annotations" dict }}
     {{- if not (hasKey $current "e2d/size") }}
       {{- fail (printf "the StatefulSet %s is another chart's; set fullnameOverride, or take it over as docs/runbooks/bitnami.md describes" $cluster.name) }}
@@ -66,7 +119,9 @@ renders. Helm can look at the StatefulSet, and so explain the refusal.
   {{- $resize := printf "%s exec %s-0 -- e2d resize %d --yes" $kubectl $cluster.name $size }}
   {{- $unlock := printf "%s delete statefulset %s --cascade=orphan" $kubectl $cluster.name }}
 
-  {{- if and $current (ne (get $current "e2d/peers") $peers) }}
+  {{- if and $current $isDown (ne (get $current "e2d/peers") $peers) }}
+    {{- fail (printf "the members' URLs would change from %s to %s, and no member is ready. If the cluster has never served, run this, and then repeat this command:\n  %s delete statefulset %s --cascade=foreground\nOtherwise, get it to serve with the former values, and see \"Turn TLS on or off\" in docs/e2d/chart.md" (get $current "e2d/peers") $peers $kubectl $cluster.name) }}
+  {{- else if and $current (ne (get $current "e2d/peers") $peers) }}
     {{- fail (printf "tls.enabled and clusterDomain are part of the members' URLs, which would change from %s to %s. That needs a restore onto new volumes: see \"Turn TLS on or off\" in docs/e2d/chart.md" (get $current "e2d/peers") $peers) }}
   {{- else if and $current (lt $size $currentSize) }}
     {{- fail (printf "the cluster has %d members. To shrink it, run these while all are healthy, and then repeat this command:\n  %s &&\n  %s" $currentSize $resize $unlock) }}

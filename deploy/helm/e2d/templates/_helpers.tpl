@@ -31,6 +31,16 @@
   }}
 {{- end }}
 
+{{- /* Returns the variables that a member can take without a new Pod, as JSON. */}}
+{{- define "e2d.settings" }}
+  {{- $settings := dict "E2D_SNAPSHOT_URL" .Values.snapshotUrl }}
+  {{- with .Values.restoreFrom }}
+    {{- /* That file never exists, so the members wait for `e2d snapshot import`. */}}
+    {{- $settings = set $settings "E2D_RESTORE_FROM" (eq . "upload" | ternary "file:///e2d-waits-for-upload" .) }}
+  {{- end }}
+  {{- mergeOverwrite $settings (.Values.env | default dict) | toJson }}
+{{- end }}
+
 {{- /* Returns an object's `metadata`. Takes the root context and the object's name. */}}
 {{- define "e2d.metadata" }}
   {{- $root := first . }}
@@ -41,7 +51,11 @@
 {{- /* Returns the fields that the members' and the Jobs' `pod` and `container` have in common, as JSON. */}}
 {{- define "e2d.defaults" }}
   {{- $pod := pick .Values "imagePullSecrets" "nodeSelector" "tolerations" "priorityClassName" }}
-  {{- $pod = set $pod "securityContext" .Values.podSecurityContext }}
+  {{- $security := .Values.podSecurityContext }}
+  {{- if and $security .Values.openshift }}
+    {{- $security = omit $security "runAsUser" "runAsGroup" "fsGroup" }}
+  {{- end }}
+  {{- $pod = set $pod "securityContext" $security }}
   {{- /* A Service named e2d would set E2D_* variables. */}}
   {{- $pod = set $pod "enableServiceLinks" false }}
 
@@ -66,8 +80,13 @@
     {{- $pod = set $pod $field $value }}
   {{- end }}
 
-  {{- $labels := merge (dict "app.kubernetes.io/component" .component) $cluster.labels }}
-  {{- dict "metadata" (dict "labels" $labels) "spec" $pod | toJson }}
+  {{- $values := .root.Values }}
+  {{- $labels := merge (dict "app.kubernetes.io/component" .component) $cluster.labels ($values.podLabels | default dict) }}
+  {{- $metadata := dict "labels" $labels }}
+  {{- with mergeOverwrite (dict) ($values.podAnnotations | default dict) ($values.jobPodAnnotations | default dict) }}
+    {{- $metadata = set $metadata "annotations" . }}
+  {{- end }}
+  {{- dict "metadata" $metadata "spec" $pod | toJson }}
 {{- end }}
 
 {{- /*
@@ -92,7 +111,7 @@ spec:
   {{- .Values.tls.enabled | ternary $files dict | toJson }}
 {{- end }}
 
-{{- /* Returns the `volumes` and `mounts` of Secrets as JSON. Takes the root context, and those of "tls", "auth", "gossip" and "backup" that are wanted. */}}
+{{- /* Returns the `volumes` and `mounts` of Secrets as JSON. Takes the root context, and those of "tls", "auth", "gossip", "backup" and "env" that are wanted. */}}
 {{- define "e2d.secrets" }}
   {{- $values := (first .).Values }}
   {{- $cluster := include "e2d.cluster" (first .) | fromJson }}
@@ -105,6 +124,7 @@ spec:
     "auth" (dict "secret" $values.auth.secret "files" $passwords)
     "gossip" (dict "secret" ($values.gossipSecret | default (printf "%s-gossip" $cluster.name)))
     "backup" (dict "secret" $values.keySecret)
+    "env" (dict "secret" $values.envSecret "volume" "e2d-env")
   }}
 
   {{- $volumes := list }}
@@ -118,8 +138,8 @@ spec:
         {{- $secret = set $secret "items" (append ($secret.items | default list) (dict "key" $key "path" $path)) }}
       {{- end }}
 
-      {{- $volumes = append $volumes (dict "name" $name "secret" $secret) }}
-      {{- $mounts = append $mounts (dict "name" $name "mountPath" (printf "/etc/e2d/%s" $name) "readOnly" true) }}
+      {{- $volumes = append $volumes (dict "name" ($source.volume | default $name) "secret" $secret) }}
+      {{- $mounts = append $mounts (dict "name" ($source.volume | default $name) "mountPath" (printf "/etc/e2d/%s" $name) "readOnly" true) }}
     {{- end }}
   {{- end }}
   {{- dict "volumes" $volumes "mounts" $mounts | toJson }}

@@ -31,11 +31,11 @@ spec:
     matchLabels: {{ toJson $cluster.selector }}
   policyTypes: [Ingress]
   ingress:
-    # etcd and gossip, from this release's members and Jobs.
+    # etcd, the probes and gossip, from this release's members and Jobs.
     - from:
         - podSelector:
             matchLabels: {{ toJson $cluster.labels }}
-      ports: [{port: 2379}, {port: 2380}, {port: 7980}, {port: 7980, protocol: UDP}]
+      ports: [{port: 2379}, {port: 2380}, {port: 7979}, {port: 7980}, {port: 7980, protocol: UDP}]
     - ports: [{port: 2379}]
       {{- with .Values.networkPolicy.clients }}
       from: {{ toJson . }}

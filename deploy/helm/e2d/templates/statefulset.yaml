@@ -1,8 +1,10 @@
 {{- include "e2d.checkValues" .Values }}
 {{- $cluster := include "e2d.cluster" . | fromJson }}
+{{- include "e2d.checkName" . }}
+{{- include "e2d.checkUpgrade" . }}
 {{- $fixed := include "e2d.fixedSettings" . | fromJson }}
 {{- $defaults := include "e2d.defaults" . | fromJson }}
-{{- $secrets := include "e2d.secrets" (list . "gossip" "tls" "auth" "backup") | fromJson }}
+{{- $secrets := include "e2d.secrets" (list . "gossip" "tls" "auth" "backup" "env") | fromJson }}
 
 {{- /* The pool also separates a cloned namespace, which has the same keys. */}}
 {{- $env := merge (include "e2d.etcdctlTls" . | fromJson) (dict
@@ -10,7 +12,7 @@
   "E2D_BOOTSTRAP_ADDRS" $cluster.domain
   "E2D_GOSSIP_POOL" (printf "%s/%s" .Release.Namespace $cluster.name)
   "E2D_GOSSIP_KEY_FILE" "/etc/e2d/gossip/gossip.key"
-  "E2D_SNAPSHOT_URL" .Values.snapshotUrl
+  "E2D_ENV_DIRS" (.Values.envSecret | empty | ternary "/etc/e2d/settings" "/etc/e2d/env:/etc/e2d/settings")
   "E2D_PROBE_ADDR" ":7979"
 ) }}
 {{- if .Values.tls.enabled }}
@@ -36,7 +38,12 @@
 {{- if .Values.keySecret }}
   {{- $env = set $env "E2D_SNAPSHOT_KEY_FILE" "/etc/e2d/backup/backup.key" }}
 {{- end }}
-{{- $env = mergeOverwrite $env (.Values.env | default dict) }}
+{{- /* `env` would override the ConfigMap. */}}
+{{- $settings := include "e2d.settings" . | fromJson }}
+{{- range keys $settings }}
+  {{- $env = unset $env . }}
+{{- end }}
+{{- $annotations := merge (dict "e2d/settings" (toJson $settings | sha256sum)) (.Values.podAnnotations | default dict) }}
 
 {{- $members := dict "matchLabels" $cluster.selector }}
 {{- $onOtherNodes := dict "labelSelector" $members "topologyKey" "kubernetes.io/hostname" }}
@@ -48,6 +55,11 @@
 {{- $affinity = set $affinity "podAntiAffinity" ($affinity.podAntiAffinity | default $antiAffinity) }}
 {{- $zones := dict "maxSkew" 1 "topologyKey" "topology.kubernetes.io/zone" "whenUnsatisfiable" "ScheduleAnyway" "labelSelector" $members -}}
 
+apiVersion: v1
+kind: ConfigMap
+metadata: {{ include "e2d.metadata" (list . (printf "%s-settings" $cluster.name)) }}
+data: {{ toJson $settings }}
+---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata: {{ include "e2d.metadata" (list . $cluster.name) }}
@@ -61,9 +73,7 @@ spec:
   template:
     metadata:
       labels: {{ merge (dict) $cluster.selector (.Values.podLabels | default dict) | toJson }}
-      {{- with .Values.podAnnotations }}
-      annotations: {{ toJson . }}
-      {{- end }}
+      annotations: {{ toJson $annotations }}
     spec:
       {{- toYaml $defaults.pod | nindent 6 }}
       {{- with .Values.serviceAccountName }}
@@ -85,7 +95,7 @@ spec:
             - name: E2D_ADVERTISE_HOST
               value: $(POD_NAME).{{ $cluster.domain }}
             {{- /* Other certificates may lack 127.0.0.1. With this variable, etcdctl refuses --endpoints. */}}
-            {{- if or .Values.tls.secret .Values.tls.issuerRef }}
+            {{- if and (or .Values.tls.secret .Values.tls.issuerRef) (not (hasKey $settings "ETCDCTL_ENDPOINTS")) }}
             - name: ETCDCTL_ENDPOINTS
               value: https://$(E2D_ADVERTISE_HOST):2379
             {{- end }}
@@ -97,10 +107,12 @@ spec:
             {{- range .Values.extraEnv }}
             - {{ toJson . }}
             {{- end }}
-          {{- with .Values.envSecret }}
+          # The kubelet reads these at each start of the container, so an outdated Pod can take a correction.
           envFrom:
+            {{- with .Values.envSecret }}
             - secretRef: {name: {{ toJson . }}}
-          {{- end }}
+            {{- end }}
+            - configMapRef: {name: {{ $cluster.name }}-settings}
           ports:
             - {name: client, containerPort: 2379}
             - {name: peer, containerPort: 2380}
@@ -116,7 +128,8 @@ spec:
                   - sh
                   - -c
                   - |
-                    stable=$(wget -q -Y off -T 2 -O - "http://$E2D_ADVERTISE_HOST:7979/peers-stable-seconds") || exit 0
+                    case $E2D_HOST in *:*) host=[$E2D_HOST] ;; *) host=$E2D_HOST ;; esac
+                    stable=$(wget -q -Y off -T 2 -O - "http://$host:7979/peers-stable-seconds") || exit 0
                     left=$(({{ int .Values.dnsCacheSeconds }} - stable))
                     [ "$left" -le 0 ] || sleep "$left"
           readinessProbe:
@@ -130,10 +143,12 @@ spec:
           resources: {{ .Values.resources | default dict | toJson }}
           volumeMounts:
             - {name: data, mountPath: /var/lib/etcd}
+            - {name: e2d-settings, mountPath: /etc/e2d/settings, readOnly: true}
             {{- range concat $secrets.mounts (.Values.extraVolumeMounts | default list) }}
             - {{ toJson . }}
             {{- end }}
       volumes:
+        - {name: e2d-settings, configMap: {name: {{ $cluster.name }}-settings}}
         {{- range concat $secrets.volumes (.Values.extraVolumes | default list) }}
         - {{ toJson . }}
         {{- end }}

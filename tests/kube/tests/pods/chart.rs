@@ -37,7 +37,10 @@ impl Manifest {
 
     pub(crate) fn variable(&self, name: &str) -> &Value {
         let mut variables = self.pod()["containers"][0]["env"].as_array().into_iter().flatten();
-        variables.find(|variable| variable["name"] == name).map_or(&Value::Null, |variable| &variable["value"])
+        let of_pod = variables.find(|variable| variable["name"] == name).map(|variable| &variable["value"]);
+
+        let of_config_map = self.all("ConfigMap").first().map(|settings| &settings["data"][name]);
+        of_pod.or(of_config_map).unwrap_or(&Value::Null)
     }
 }
 
@@ -72,6 +75,8 @@ fn bad_values_fail_with_their_cause() -> Result<()> {
         (json!({"snapshotUrl": ""}), "--set snapshotUrl="),
         (json!({"snapshotUrl": "bucket/etcd"}), "s3://BUCKET/PREFIX/"),
         (json!({"snapshotUrl": "file:///backups/"}), "extraVolumes"),
+        (json!({"restoreFrom": "old.db"}), "restoreFrom=upload"),
+        (json!({"restoreFrom": "s3://bucket/etcd"}), "own store"),
         (json!({"replicas": 2}), "replicas"),
         (json!({"replicaCount": 3}), "replicaCount"),
         (json!({"fullnameOverride": "a".repeat(53)}), "at most 52"),
@@ -91,7 +96,8 @@ fn bad_values_fail_with_their_cause() -> Result<()> {
 fn values_stay_text_for_yaml_helm_and_the_kubelet() -> Result<()> {
     let manifest = Manifest::render(&json!({"env": {"NOTE": "$(HOME) {{ .Values }} \"\nkind: Pod"}}))?;
 
-    assert_eq!(manifest.variable("NOTE"), "$$(HOME) {{ .Values }} \"\nkind: Pod");
+    // The kubelet expands nothing in a ConfigMap.
+    assert_eq!(manifest.variable("NOTE"), "$(HOME) {{ .Values }} \"\nkind: Pod");
     Ok(())
 }
 
@@ -170,4 +176,64 @@ fn the_examples_keep_bitnamis_user_and_scheme() -> Result<()> {
         assert_eq!(manifest.variable("E2D_PEER_CERT"), &Value::Null, "{example}");
     }
     Ok(())
+}
+
+#[test]
+fn a_changed_setting_reaches_outdated_pods_and_starts_a_rolling_update() -> Result<()> {
+    let before = Manifest::render(&json!({}))?;
+    let after = Manifest::render(&json!({"snapshotUrl": "s3://other/", "env": {"E2D_INSECURE": "true"}}))?;
+    let annotations = |manifest: &Manifest| manifest.all("StatefulSet")[0]["spec"]["template"]["metadata"].clone();
+
+    assert_eq!(after.pod(), before.pod());
+    assert_eq!(after.variable("E2D_SNAPSHOT_URL"), "s3://other/");
+    assert_ne!(annotations(&after), annotations(&before));
+    Ok(())
+}
+
+#[test]
+fn a_variable_in_env_overrides_the_charts() -> Result<()> {
+    let manifest = Manifest::render(&json!({"env": {"E2D_GOSSIP_POOL": "own"}}))?;
+
+    assert_eq!(manifest.variable("E2D_GOSSIP_POOL"), "own");
+    Ok(())
+}
+
+#[test]
+fn jobs_get_the_pods_metadata_and_no_ids_on_openshift() -> Result<()> {
+    let manifest = Manifest::render(&json!({
+        "openshift": true,
+        "podLabels": {"team": "shop"},
+        "podAnnotations": {"mesh": "on", "team": "shop"},
+        "jobPodAnnotations": {"mesh": "off"},
+    }))?;
+    let job = &manifest.all("Job")[0]["spec"]["template"];
+
+    assert_eq!(job["metadata"]["labels"]["team"], "shop");
+    assert_eq!(job["metadata"]["annotations"], json!({"mesh": "off", "team": "shop"}));
+    for pod in [&job["spec"], manifest.pod()] {
+        assert_eq!(pod["securityContext"], json!({"runAsNonRoot": true, "seccompProfile": {"type": "RuntimeDefault"}}));
+    }
+    Ok(())
+}
+
+#[test]
+fn two_aliases_in_a_parent_chart_need_names_of_their_own() -> Result<()> {
+    let parent = tempfile::tempdir()?;
+    fs_err::create_dir(parent.path().join("charts"))?;
+    run_command(Command::new("cp").arg("-r").arg(repository_path(CHART)).arg(parent.path().join("charts")))?;
+
+    let alias = |alias| json!({"name": "e2d", "version": "*", "alias": alias});
+    let chart =
+        json!({"apiVersion": "v2", "name": "app", "version": "1.0.0", "dependencies": [alias("a"), alias("b")]});
+    fs_err::write(parent.path().join("Chart.yaml"), chart.to_string())?;
+
+    let render = |names: &[&str]| {
+        let mut helm = Command::new(Parts::locate()?.binary("helm")?);
+        helm.args(["template", "app", "--set=a.snapshotUrl=s3://a/,b.snapshotUrl=s3://b/"]).args(names);
+        run_command(helm.arg(parent.path()))
+    };
+
+    let error = render(&[]).err().context("both aliases got one name")?;
+    ensure!(format!("{error:#}").contains(".fullnameOverride=app-"), "{error:#}");
+    render(&["--set=b.fullnameOverride=app-b"]).map(drop)
 }

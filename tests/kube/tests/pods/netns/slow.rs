@@ -1,6 +1,7 @@
 //! Each test has its own Kubernetes cluster.
 
 mod copies;
+mod corrections;
 mod day_two;
 mod healing;
 mod takeover;

@@ -1,0 +1,93 @@
+//! A first install that goes wrong in several ways, and starts from a snapshot file.
+
+use crate::netns::release::{GUIDE, Release, TIMEOUT, block, start_cluster};
+use anyhow::{Context, Result, ensure};
+use e2d_testkit::{repository_path, step, wait_for, wait_for_text};
+
+const SNAPSHOT: &str = "e2d/backup/tests/data/old-plain/etcd.snapshot.1795339717";
+const RESTARTS: &str = ".status.containerStatuses[0].restartCount";
+
+#[test]
+fn a_wrong_install_is_corrected_and_starts_from_a_file() -> Result<()> {
+    let cluster = step("kubeadm", start_cluster)?;
+    let release = Release::prepare(&cluster, "shop")?;
+    fs_err::copy(repository_path(SNAPSHOT), cluster.nodes[0].file("/root/old.db"))?;
+
+    release
+        .install("--set restoreFrom=upload,dnsCacheSeconds=1,clusterDomain=wrong.example,snapshotUrl=s3://wrong/")?;
+
+    step("domain", || correct_the_domain(&release))?;
+    step("store", || correct_the_store(&release))?;
+    step("upload", || upload(&release))?;
+    step("credentials", || renew_credentials(&release))?;
+    step("refusals", || check_refusals(&release))?;
+    cluster.finish()
+}
+
+fn wait_for_status(release: &Release<'_>, text: &str) -> Result<()> {
+    let status = || release.run("kubectl exec etcd-0 -- e2d status --output json || true");
+    wait_for_text(TIMEOUT, text, status).with_context(|| release.describe())
+}
+
+fn refusal(release: &Release<'_>, flags: &str) -> Result<String> {
+    Ok(format!("{:#}", release.upgrade(flags).err().context("the upgrade was accepted")?))
+}
+
+fn correct_the_domain(release: &Release<'_>) -> Result<()> {
+    let correction = "--set clusterDomain=cluster.local";
+    wait_for_status(release, correction)?;
+
+    let message = refusal(release, correction)?;
+    release.run(message.lines().find(|line| line.starts_with("  kubectl")).context("no command")?)?;
+    release.upgrade(correction).map(drop)
+}
+
+/// The rolling update replaces only the last Pod, which cannot become ready alone.
+fn correct_the_store(release: &Release<'_>) -> Result<()> {
+    wait_for_status(release, "s3://wrong/")?;
+    let first_pod = release.pod_fields(".metadata.uid")?.remove(0);
+
+    release.upgrade("--set snapshotUrl=$STORE")?;
+
+    wait_for(TIMEOUT, "every member to have the store", || {
+        (0..3).try_for_each(|ordinal| release.exec(ordinal, "sh -c '[ $E2D_SNAPSHOT_URL != s3://wrong/ ]'").map(drop))
+    })?;
+    ensure!(release.pod_fields(".metadata.uid")?[0] == first_pod, "the first Pod was replaced");
+    Ok(())
+}
+
+fn upload(release: &Release<'_>) -> Result<()> {
+    wait_for_status(release, "snapshot import /dev/stdin")?;
+    ensure!(release.ready_pods()? == 0, "an empty cluster has started");
+
+    release.run(block(GUIDE, "snapshot import")?)?;
+    release.run("kubectl rollout status statefulset/etcd --timeout=6m")?;
+    release.wait_healthy(3)?;
+
+    let keys = release.exec(0, "etcdctl get '' --prefix --keys-only")?;
+    ensure!(keys.lines().any(|key| !key.is_empty() && !key.starts_with("/_e2d")), "{keys}");
+    Ok(())
+}
+
+fn renew_credentials(release: &Release<'_>) -> Result<()> {
+    let restarts = release.pod_fields(RESTARTS)?;
+
+    release.run(r#"kubectl patch secret store --patch '{"stringData": {"AZURE_CLIENT_SECRET": "renewed"}}'"#)?;
+
+    wait_for_text(TIMEOUT, "credentials were renewed", || release.run("kubectl logs etcd-0"))?;
+    release.wait_healthy(3)?;
+    ensure!(release.pod_fields(RESTARTS)? == restarts, "a container was restarted");
+    Ok(())
+}
+
+fn check_refusals(release: &Release<'_>) -> Result<()> {
+    for (flags, expected) in [
+        ("--set restoreFrom=s3://other/", "already serves"),
+        ("--set persistence.size=1Gi", "cannot shrink"),
+        ("--set persistence.size=40Gi", "patch pvc data-etcd-0 data-etcd-1 data-etcd-2"),
+    ] {
+        let message = refusal(release, flags)?;
+        ensure!(message.contains(expected), "{flags}: {message}");
+    }
+    Ok(())
+}
