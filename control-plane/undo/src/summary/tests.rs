@@ -1,3 +1,5 @@
+//! Which changes form a burst, and what the summary prints for it.
+
 use super::*;
 use crate::timeline::fixture::{by, owned_by};
 use serde_json::json;
