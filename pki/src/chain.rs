@@ -4,8 +4,10 @@ use crate::clock::unix_time;
 use crate::leaf::Usage;
 use jiff::Timestamp;
 use rustls::RootCertStore;
-use rustls::client::verify_server_cert_signed_by_trust_anchor;
+use rustls::client::danger::ServerCertVerifier;
+use rustls::client::{VerifierBuilderError, WebPkiServerVerifier, verify_server_cert_signed_by_trust_anchor};
 use rustls::crypto::{CryptoProvider, aws_lc_rs};
+use rustls::server::danger::ClientCertVerifier;
 use rustls::server::{ParsedCertificate, WebPkiClientVerifier};
 use rustls_pki_types::CertificateDer;
 use std::sync::{Arc, LazyLock};
@@ -26,6 +28,16 @@ pub(crate) fn root_store<'a>(
         roots.add(ca.clone())?;
     }
     Ok(Arc::new(roots))
+}
+
+type Verifiers = (Arc<dyn ServerCertVerifier>, Arc<dyn ClientCertVerifier>);
+
+pub(crate) fn verifiers(roots: Arc<RootCertStore>) -> Result<Verifiers, rustls::Error> {
+    let general = |error: VerifierBuilderError| rustls::Error::General(error.to_string());
+    let server =
+        WebPkiServerVerifier::builder_with_provider(Arc::clone(&roots), provider()).build().map_err(general)?;
+    let client = WebPkiClientVerifier::builder_with_provider(roots, provider()).build().map_err(general)?;
+    Ok((server, client))
 }
 
 /// Verifies `leaf` at time `at` for every purpose in `usage`. Does not check host names.

@@ -14,15 +14,14 @@ use crate::permission::Exposure;
 use camino::{Utf8Path, Utf8PathBuf};
 use jiff::Timestamp;
 use rustls::RootCertStore;
-use rustls::client::WebPkiServerVerifier;
 use rustls::client::danger::ServerCertVerifier;
-use rustls::server::WebPkiClientVerifier;
 use rustls::server::danger::ClientCertVerifier;
 use rustls::sign::CertifiedKey;
 use rustls_pki_types::{CertificateDer, ServerName};
 use std::fmt;
 use std::net::IpAddr;
 use std::sync::Arc;
+use zeroize::Zeroizing;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct IdentityFiles {
@@ -35,8 +34,10 @@ pub struct IdentityFiles {
 
 /// A private key, its certificate, and verifiers for the trusted CAs.
 pub struct Identity {
-    certificate: Certificate,
-    warnings: Vec<Warning>,
+    pub(crate) certificate: Certificate,
+    pub(crate) warnings: Vec<Warning>,
+    pub(crate) pem: Zeroizing<String>,
+    pub(crate) cas: Vec<Certificate>,
     pub(crate) certified_key: Arc<CertifiedKey>,
     pub(crate) server_verifier: Arc<dyn ServerCertVerifier>,
     pub(crate) client_verifier: Arc<dyn ClientCertVerifier>,
@@ -148,16 +149,15 @@ impl Identity {
             return Err(IdentityError::Mismatch { certificate: paths.certificate, key: paths.key });
         }
 
-        let roots = load_root_store(&files.authorities, now, &mut warnings)?;
+        let (roots, cas) = load_root_store(&files.authorities, now, &mut warnings)?;
         let tls_error = |source| IdentityError::Tls { path: files.certificate.clone(), source };
-        let verifier_error =
-            |error: rustls::client::VerifierBuilderError| tls_error(rustls::Error::General(error.to_string()));
-        let server_verifier = WebPkiServerVerifier::builder_with_provider(Arc::clone(&roots), chain::provider());
-        let client_verifier = WebPkiClientVerifier::builder_with_provider(roots, chain::provider());
+        let (server_verifier, client_verifier) = chain::verifiers(roots).map_err(tls_error)?;
 
         Ok(Self {
-            server_verifier: server_verifier.build().map_err(verifier_error)?,
-            client_verifier: client_verifier.build().map_err(verifier_error)?,
+            server_verifier,
+            client_verifier,
+            pem: pem::encode_pair(&key, &chain),
+            cas,
             certified_key: Arc::new(CertifiedKey::new(chain, signing_key)),
             certificate,
             warnings,
@@ -228,12 +228,12 @@ fn check_dates(path: &Utf8Path, validity: Validity, now: Timestamp) -> Result<()
 }
 
 /// Loads the trusted CAs. Unlike etcd and openssl, webpki does not check a trust anchor's validity period, so this
-/// function does. It skips CAs that are expired or not yet valid, and fails if none remains.
+/// function does. The store lacks the CAs that are expired or not yet valid, and must not be empty. The list has all.
 fn load_root_store(
     files: &[Utf8PathBuf],
     now: Timestamp,
     warnings: &mut Vec<Warning>,
-) -> Result<Arc<RootCertStore>, IdentityError> {
+) -> Result<(Arc<RootCertStore>, Vec<Certificate>), IdentityError> {
     let mut valid = Vec::new();
     let mut invalid = Vec::new();
     for path in files {
@@ -266,7 +266,9 @@ fn load_root_store(
     }
 
     let path = files.first().cloned().unwrap_or_default();
-    chain::root_store(valid.iter().map(|(_, ca)| ca.der())).map_err(|source| IdentityError::Tls { path, source })
+    let roots = chain::root_store(valid.iter().map(|(_, ca)| ca.der()));
+    let roots = roots.map_err(|source| IdentityError::Tls { path, source })?;
+    Ok((roots, valid.into_iter().chain(invalid).map(|(_, ca)| ca).collect()))
 }
 
 impl fmt::Debug for Identity {

@@ -10,6 +10,7 @@
 //! | [`rotate`] | rotates a CA |
 //! | [`inspect`] | finds and verifies certificates and keys on disk |
 //! | [`Identity`], [`tls`], [`Role`] | configure mutual TLS with live reload |
+//! | [`trust`] | copies an identity, and combines it with other CAs |
 //! | [`foreign`] | configures TLS for servers with certificates from elsewhere |
 //! | [`secret_store`] | stores cluster secrets in a directory or another backend |
 //! | [`kubeconfig`] | renders kubeconfigs |
@@ -49,6 +50,7 @@ pub mod rotate;
 pub mod secret_store;
 mod throwaway;
 pub mod tls;
+pub mod trust;
 
 pub use ca::{CA_LIFETIME, Ca, CaError, CaFiles, IfExists, InitOutcome, LoadError, SaveError};
 pub use certificate::{Certificate, CertificateError, ExtendedUsage};

@@ -49,6 +49,19 @@ pub(crate) fn encode(label: &str, der: &[u8]) -> Zeroizing<String> {
     text
 }
 
+/// Encodes a private key, followed by its certificate chain.
+pub(crate) fn encode_pair(key: &PrivateKeyDer<'_>, chain: &[CertificateDer<'_>]) -> Zeroizing<String> {
+    let label = match key {
+        PrivateKeyDer::Pkcs1(_) => "RSA PRIVATE KEY",
+        PrivateKeyDer::Sec1(_) => "EC PRIVATE KEY",
+        _ => "PRIVATE KEY",
+    };
+
+    let mut blocks = vec![encode(label, key.secret_der())];
+    blocks.extend(chain.iter().map(|certificate| encode("CERTIFICATE", certificate)));
+    Zeroizing::new(blocks.iter().map(|block| block.as_str()).collect::<Vec<_>>().concat())
+}
+
 /// Returns all certificates in PEM input, in order. Fails if there are none.
 pub(crate) fn certificates(text: &[u8]) -> Result<Vec<CertificateDer<'static>>, PemError> {
     let mut found = Vec::new();

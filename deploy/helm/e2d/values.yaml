@@ -39,6 +39,11 @@ tls:
   secret: ""
   # A cert-manager issuer that fills in `ca.crt`, such as {name: etcd-ca, kind: Issuer}.
   issuerRef: {}
+  # The CAs to trust instead of that `ca.crt`, such as a bundle of trust-manager. Set `configMap` or `secret`.
+  trustBundle:
+    configMap: ""
+    secret: ""
+    key: ca.crt
   # Further names or IP addresses under which clients connect.
   extraHosts: []
 

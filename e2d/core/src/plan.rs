@@ -40,6 +40,7 @@ pub mod start_epoch;
 pub mod stop;
 pub mod stored_members;
 mod take_over;
+mod trust;
 pub mod upgrade;
 
 pub use crate::decision::verdict::Verdict;
@@ -96,6 +97,7 @@ const NODE: &[Decision] = &[
     ("drain", Released(resize::stay_drained)),
     ("follow", Released(lost_lineage::consider)),
     ("upgrade", Released(upgrade::consider_local)),
+    ("trust", Current(trust::decide)),
     ("claim", Released(claim::consider)),
     ("found", Released(start_epoch::consider)),
     ("restart", Released(restart::consider)),
@@ -206,6 +208,8 @@ pub fn schedule(world: &World) -> Schedule {
     }
 
     let (plan, blocked) = run_tracks(world);
+    let is_restarting = blocked.iter().any(|blocked| blocked.wait == Wait::RestartingForCa);
+    let step = if is_restarting { Some(Step::StopForCa) } else { step };
     Schedule { plan, step, waits, blocked: with_causes(world, blocked) }
 }
 

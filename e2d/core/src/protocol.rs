@@ -25,4 +25,5 @@ pub mod retention;
 pub mod shutdown;
 pub mod startup_check;
 pub(crate) mod step;
+pub mod trust;
 pub mod upgrade;

@@ -14,3 +14,4 @@ pub mod node_details;
 pub mod node_state;
 pub mod rollout;
 pub(crate) mod source;
+pub mod trust;

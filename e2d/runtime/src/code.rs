@@ -35,6 +35,8 @@ pub enum Code {
     StoreOfOtherCluster,
     StoreNotUsable,
     CloudProgramFailed,
+    CaChangeStalled,
+    CaRemoved,
     CertificateInvalid,
     CertificateWarning,
     CertificateRenewalFailed,

@@ -50,6 +50,23 @@ impl Cluster {
         Ok(())
     }
 
+    /// Gives a machine its own copy of the CA file in place of the CA's key, so that a test can change its trust alone.
+    pub fn use_own_ca_file(&mut self, n: u8) -> Result<()> {
+        let own = self.dir.join(format!("pki/n{n}"));
+        fs_err::copy(self.dir.join("pki/ca.crt"), own.join("ca.crt"))?;
+
+        let gossip_key = key_file(&self.dir.join("gossip.key"), 2)?;
+        self.replace_tls_flag(n, "--ca-key", ["--gossip-key-file", &gossip_key]);
+        self.replace_tls_flag(n, "--ca-cert", ["--ca-cert", own.join("ca.crt").as_str()]);
+        Ok(())
+    }
+
+    fn replace_tls_flag(&mut self, n: u8, flag: &str, replacement: [&str; 2]) {
+        for pair in self.machine_mut(n).security.chunks_mut(2).filter(|pair| pair[0] == flag) {
+            pair.clone_from_slice(&replacement.map(str::to_owned));
+        }
+    }
+
     /// Reissues every running machine's peer and server certificates with this lifetime, and waits until e2d has
     /// reloaded them.
     pub fn renew_certificates(&mut self, lifetime: SignedDuration) -> Result<()> {

@@ -2,11 +2,17 @@
 
 use crate::WAIT_TIMEOUT;
 use crate::cluster::Cluster;
-use anyhow::{Context as _, Result, ensure};
-use e2d_testkit::{Network, Pace, Writer, check_no_loss, wait_for, write_key};
+use anyhow::{Context as _, Result};
+use e2d_etcd::client::{MemberAddress, TlsSettings};
+use e2d_pki::tls::{self, LiveIdentity};
+use e2d_pki::{Identity, IdentityFiles};
+use e2d_testkit::{Network, Pace, Writer, check_no_loss, longest_gap, wait_for, write_key};
 use etcd_client::{Client, ConnectOptions};
+use rustls::time_provider::DefaultTimeProvider;
 use serde_json::Value;
 use std::cell::Cell;
+use std::net::SocketAddr;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 const KEY_PREFIX: &str = "write/";
@@ -15,21 +21,38 @@ const WRITE_TIMEOUT: Duration = Duration::from_secs(1);
 /// The pause between writes. About 30 writes per second leave enough CPU for the servers.
 const WRITE_PAUSE: Duration = Duration::from_millis(25);
 
+/// Reads the TLS files for each connection, as a client does that follows their renewal.
+async fn connect_to(endpoint: &str, files: Option<&IdentityFiles>) -> Result<Client> {
+    let Some(files) = files else {
+        let options = ConnectOptions::new().with_connect_timeout(CONNECT_TIMEOUT).with_timeout(WRITE_TIMEOUT);
+        return Ok(Client::connect([endpoint], Some(options)).await?);
+    };
+
+    let address: SocketAddr = endpoint.trim_start_matches("https://").parse()?;
+    let identity = LiveIdentity::new(Identity::load(files, jiff::Timestamp::now())?);
+    let config = Arc::new(tls::client_config(&identity, Arc::new(DefaultTimeProvider))?);
+    let settings = TlsSettings { name: address.ip().into(), config: tokio::sync::watch::channel(config).1 };
+    Ok(e2d_etcd::client::Client::new(MemberAddress::Tcp(address.to_string()), Some(settings), None).await?.raw())
+}
+
 impl Cluster {
     /// Starts a client on the network hub that writes to each machine in turn during the rest of the test.
     pub fn start_writing(&mut self) -> Result<()> {
-        ensure!(!self.setup.tls, "the background writer does not support TLS");
         let endpoints = self.endpoints();
+        let client_files = self.pki.as_ref().map(|pki| IdentityFiles {
+            certificate: pki.0.join("n1/client.crt"),
+            key: pki.0.join("n1/client.key"),
+            authorities: vec![pki.0.join("ca.crt")],
+        });
+
         let connect = async move || {
             let clients: Vec<Cell<Option<Client>>> = endpoints.iter().map(|_| Cell::new(None)).collect();
             Ok(async move |number: u64| -> Result<i64> {
                 let turn = number as usize % endpoints.len();
                 // Only a successful write puts its client back, so the write after a failure reconnects.
-                let mut client = if let Some(client) = clients[turn].take() {
-                    client
-                } else {
-                    let options = ConnectOptions::new().with_connect_timeout(CONNECT_TIMEOUT);
-                    Client::connect([&endpoints[turn]], Some(options.with_timeout(WRITE_TIMEOUT))).await?
+                let mut client = match clients[turn].take() {
+                    Some(client) => client,
+                    None => connect_to(&endpoints[turn], client_files.as_ref()).await?,
                 };
                 let response = client.put(write_key(KEY_PREFIX, number), "x", None).await?;
                 clients[turn].set(Some(client));
@@ -66,6 +89,13 @@ impl Cluster {
     #[must_use]
     pub fn acknowledged(&self) -> usize {
         self.history.acks().len()
+    }
+
+    /// Returns the longest time without an acknowledged write, from `since` until now.
+    #[must_use]
+    pub fn longest_gap_since(&self, since: Instant) -> Duration {
+        let times = self.history.acks().into_iter().map(|ack| ack.at).filter(|at| *at >= since);
+        longest_gap(times.chain([since, Instant::now()]))
     }
 
     /// Returns the highest revision that a client has seen.

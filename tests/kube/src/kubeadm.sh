@@ -119,6 +119,8 @@ failCgroupV1: false
 failSwapOn: false
 protectKernelDefaults: true
 resolvConf: /etc/upstream-resolv.conf
+# By default, a changed Secret takes up to 90 seconds to reach a Pod.
+syncFrequency: 10s
 ---
 # These limits belong to the host, so kube-proxy must leave them alone.
 apiVersion: kubeproxy.config.k8s.io/v1alpha1

@@ -4,11 +4,13 @@ pub mod identities;
 mod informer;
 pub mod kubeadm;
 mod machine;
+mod random;
 mod workload;
 mod writer;
 
 pub use informer::Informer;
 pub use machine::{CNI_CONFIG, Cgroups, IMPORT_IMAGE, Machine, only_child};
+pub use random::Random;
 
 use anyhow::{Context, Result};
 use camino::Utf8PathBuf;

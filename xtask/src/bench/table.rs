@@ -127,6 +127,7 @@ pub(super) const BENCHMARKS: &[Benchmark] = &[
         "certificate_renewal_fails_no_requests watchers_converge_after_a_restore \
         a_bad_setting_stops_the_rollout_at_one_controller",
     ),
+    tests("ca-change", "the write gap while three members change their CA", "write_gap_during_a_change_of_ca"),
     tests(
         "api-failover",
         "write gaps when controllers fail",

@@ -28,6 +28,13 @@
   {{- if and (or .tls.secret .tls.issuerRef .tls.extraHosts) (not .tls.enabled) }}
     {{- fail "tls.secret, tls.issuerRef and tls.extraHosts need tls.enabled=true" }}
   {{- end }}
+  {{- $bundle := .tls.trustBundle | default dict }}
+  {{- if and $bundle.configMap $bundle.secret }}
+    {{- fail "set either tls.trustBundle.configMap or tls.trustBundle.secret, not both" }}
+  {{- end }}
+  {{- if and (or $bundle.configMap $bundle.secret) (not (or .tls.secret .tls.issuerRef)) }}
+    {{- fail "tls.trustBundle needs tls.secret or tls.issuerRef, because it cannot have a CA that the chart has yet to generate" }}
+  {{- end }}
   {{- if and .tls.secret .tls.extraHosts }}
     {{- fail "tls.extraHosts cannot add names to the certificate in tls.secret" }}
   {{- end }}

@@ -111,6 +111,19 @@ spec:
   {{- .Values.tls.enabled | ternary $files dict | toJson }}
 {{- end }}
 
+{{- /* Returns a volume with the trust bundle and the certificate as JSON, if there is a bundle. Takes `tls`, and its Secret's name. */}}
+{{- define "e2d.bundledTls" }}
+  {{- $bundle := (first .).trustBundle | default dict }}
+  {{- $volume := dict }}
+  {{- with $bundle.configMap | default $bundle.secret }}
+    {{- $cas := dict "name" . "items" (list (dict "key" ($bundle.key | default "ca.crt") "path" "ca.crt")) }}
+    {{- $pair := dict "name" (last $) "items" (list (dict "key" "tls.crt" "path" "tls.crt") (dict "key" "tls.key" "path" "tls.key")) }}
+    {{- $sources := list (dict (empty $bundle.configMap | ternary "secret" "configMap") $cas) (dict "secret" $pair) }}
+    {{- $volume = dict "projected" (dict "defaultMode" 288 "sources" $sources) }}
+  {{- end }}
+  {{- toJson $volume }}
+{{- end }}
+
 {{- /* Returns the `volumes` and `mounts` of Secrets as JSON. Takes the root context, and those of "tls", "auth", "gossip", "backup" and "env" that are wanted. */}}
 {{- define "e2d.secrets" }}
   {{- $values := (first .).Values }}
@@ -138,7 +151,12 @@ spec:
         {{- $secret = set $secret "items" (append ($secret.items | default list) (dict "key" $key "path" $path)) }}
       {{- end }}
 
-      {{- $volumes = append $volumes (dict "name" ($source.volume | default $name) "secret" $secret) }}
+      {{- $volume := dict "secret" $secret }}
+      {{- if eq $name "tls" }}
+        {{- $volume = include "e2d.bundledTls" (list $values.tls $cluster.tlsSecret) | fromJson | default $volume }}
+      {{- end }}
+
+      {{- $volumes = append $volumes (set $volume "name" ($source.volume | default $name)) }}
       {{- $mounts = append $mounts (dict "name" ($source.volume | default $name) "mountPath" (printf "/etc/e2d/%s" $name) "readOnly" true) }}
     {{- end }}
   {{- end }}

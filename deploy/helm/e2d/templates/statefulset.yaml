@@ -92,6 +92,11 @@ spec:
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
             - name: E2D_HOST
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
+            {{- $service := .Values.service.spec | default dict }}
+            {{- if or $service.ipFamilyPolicy $service.ipFamilies }}
+            - name: E2D_CLIENT_IPS
+              valueFrom: {fieldRef: {fieldPath: status.podIPs}}
+            {{- end }}
             - name: E2D_ADVERTISE_HOST
               value: $(POD_NAME).{{ $cluster.domain }}
             {{- /* Other certificates may lack 127.0.0.1. With this variable, etcdctl refuses --endpoints. */}}

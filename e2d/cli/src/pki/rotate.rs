@@ -51,8 +51,7 @@ impl RotateArgs {
             Step::Trust => (
                 rotate::Step::Trust,
                 "the old and new CAs are both trusted",
-                "copy the CA bundle to all nodes and clients, do a rolling restart of etcd to load it, then run `e2d \
-                 pki rotate issue`",
+                "copy the CA bundle to all nodes and clients, then run `e2d pki rotate issue`",
             ),
             Step::Issue => (
                 rotate::Step::Issue,
@@ -62,8 +61,8 @@ impl RotateArgs {
             Step::Drop => (
                 rotate::Step::Drop,
                 "the old CA is removed from the bundle",
-                "copy the CA bundle to all nodes and clients, then do a rolling restart of etcd, which trusts the old \
-                 CA until it restarts",
+                "copy the CA bundle to all nodes and clients; etcd trusts the old CA until it has restarted, and `e2d \
+                 status` shows that restart while it is pending",
             ),
         };
 

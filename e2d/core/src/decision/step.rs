@@ -14,6 +14,8 @@ pub enum Step {
     CompareBackups,
     /// Add a branch to the record, and answer with `World::on_branch_begun`.
     BeginBranch(Box<NewBranch>),
+    /// Stop etcd gracefully, so that its next start loads the changed CA file. Its exit is the only answer.
+    StopForCa,
 }
 
 /// A conditional write of the branch record.
@@ -43,6 +45,7 @@ impl fmt::Display for Step {
         match self {
             Self::Action(action) => action.fmt(f),
             Self::CompareBackups => f.write_str("compare etcd's keys with the last backup"),
+            Self::StopForCa => f.write_str("restart etcd to load the changed CA file"),
             Self::BeginBranch(new) => {
                 let Branch { id, from, origin, .. } = new.branch;
                 match origin {

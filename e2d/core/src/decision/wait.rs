@@ -35,6 +35,8 @@ pub enum Wait {
     BranchRecordMissing { reason: Box<Reason> },
     /// The lineage object is missing, and the store has backups of this later epoch.
     NewerEpochInBackups(Epoch),
+    /// The schedule's step stops etcd.
+    RestartingForCa,
 
     /// The cluster may be a copy of one that still runs, so it must not replace the live history yet.
     CopyCheck,
@@ -73,6 +75,7 @@ impl Wait {
         let code = match self {
             Self::Reason(_) | Self::NewerEpochInBackups(_) => return self.released().code().to_string(),
             Self::BootstrapVetoed { .. } => Code::BootstrapBlocked,
+            Self::RestartingForCa => Code::CaRestart,
             Self::StoreEmptied => Code::StoreEmptied,
             Self::NamesAmbiguous { .. } | Self::NameUnconfirmed { .. } => Code::NameUnconfirmed,
             Self::CopyFenced { .. } => Code::CopyFenced,
@@ -164,6 +167,7 @@ impl fmt::Display for Wait {
             Self::NewerEpochInBackups(newer) => {
                 write!(f, "the lineage object is missing, and the backups of epoch {newer} are newer than this disk")
             }
+            Self::RestartingForCa => f.write_str("etcd restarts to load the changed CA file"),
 
             Self::CopyCheck => f.write_str(
                 "the live backups are not this cluster's; it waits about 20 s before it replaces them, in case it is \

@@ -7,6 +7,7 @@ use super::{Version, World};
 use crate::base::id::{ClusterId, NodeId, Revision};
 use crate::base::time::Moment;
 use crate::state::node_details::NodeDetails;
+use crate::state::trust::TlsFiles;
 use std::collections::BTreeMap;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -44,6 +45,20 @@ pub(crate) struct Extension {
     pub(crate) blocked_port: Option<BlockedPort>,
     /// `None` unless this process is an agent.
     pub(crate) agent: Option<AgentRole>,
+    /// `None` without TLS.
+    pub(crate) tls: Option<TlsFiles>,
+    pub(crate) restart_turn: Turn,
+}
+
+/// This node's progress towards a restart of etcd for a changed CA.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Turn {
+    #[default]
+    Unclaimed,
+    /// Gossip has announced the restart since then.
+    Claimed(Moment),
+    /// etcd is being stopped.
+    Taken,
 }
 
 /// Consecutive failures to connect to a peer URL, from `since` to `at`.

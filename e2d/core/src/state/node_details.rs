@@ -6,6 +6,7 @@
 use crate::base::id::{Digest, NodeId};
 use crate::state::branches::BranchId;
 use crate::state::node_state::NodeState;
+use crate::state::trust::Trust;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
@@ -73,6 +74,8 @@ pub struct NodeDetails {
     pub pool: Option<Fingerprint>,
     /// Whether the node still reads packets without that pool.
     pub awaits_pool: bool,
+    /// `None` without TLS.
+    pub(crate) trust: Option<Trust>,
 }
 
 impl NodeDetails {

@@ -194,16 +194,23 @@ mod slow {
         ahead.set(300 * DAY)?;
         let environment = ahead.environment().map(|(name, value)| format!("{name}={value}")).join(" ");
         cluster.start_all()?;
-        // e2d refuses to load these files, but etcd serves them.
         cluster.sh(0, &format!("{environment} e2d pki renew ca node"))?;
-        let status = cluster.wait_health(0, "degraded: CertificateNotYetValid")?;
-        ensure!(cluster.sh(0, GET).is_err());
+
+        let status = cluster.wait_health(0, "degraded: CertificateInvalid")?;
+        let with_valid_client = format!(
+            "{} --cert client/client.crt --key client/client.key",
+            GET.replace("&&", "&& unset ETCDCTL_CERT ETCDCTL_KEY &&")
+        );
+        cluster.sh(0, &with_valid_client).context("etcd no longer serves its previous certificate")?;
+
         let (code, check) = doctor(&cluster, "certificates")?;
         ensure!(code == Some(1) && check["status"] == "fail", "{check}");
         ensure!(check["detail"].to_string().contains("is not valid before"), "{check}");
-        let next = status.lines().last().and_then(|line| line.strip_prefix("Next: ")).context("no next command")?;
-        ensure!(next.starts_with(quoted(check["fix"].as_str().unwrap_or_default())?), "{next}\n{check}");
-        ensure!(cluster.sh(0, next)?.contains("issued"));
+        let renew = quoted(check["fix"].as_str().unwrap_or_default())?;
+        let status = status.split_whitespace().collect::<Vec<_>>().join(" ");
+        ensure!(status.contains(renew), "{status}\n{check}");
+
+        ensure!(cluster.sh(0, renew)?.contains("issued"));
         clients_connect(&cluster)?;
         cluster.finish(&base_log_gate().allow("CertificateInvalid", "the files are not yet valid"))
     }

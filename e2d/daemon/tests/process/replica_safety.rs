@@ -50,6 +50,7 @@ fn a_full_or_unreadable_replica_blocks_only_an_empty_bootstrap() -> Result<()> {
     cluster.stop(0)?;
     cluster.serve_with(&["--restore-from", &url(&cluster, "other"), "--snapshot-replica-url=none"])?;
     wait_for_text(WAIT_TIMEOUT, "RestoreFromIgnored", || cluster.log(0))?;
+    cluster.wait_health(0, "degraded: RestoreFromIgnored")?;
     cluster.finish(&allowing(&["ReplicaFailed", "RestoreFromIgnored"]))
 }
 

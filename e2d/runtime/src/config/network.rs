@@ -81,6 +81,8 @@ pub(super) struct Identification {
     pub(super) pool: Option<String>,
     /// Whether `--host` is unset.
     pub(super) is_host_detected: bool,
+    /// `--ca-restart manual`.
+    pub(super) is_ca_restart_manual: bool,
 }
 
 /// How metrics are served.
@@ -112,6 +114,7 @@ pub struct Network {
     host: IpAddr,
     addresses: [SocketAddr; 5],
     probe: Option<SocketAddr>,
+    client_ips: Vec<IpAddr>,
     metrics_transport: MetricsTransport,
     security: Security,
     gossip_keys: Option<GossipKeys>,
@@ -156,7 +159,18 @@ impl Network {
             None if insecure => Security::Insecure,
             None => Security::Loopback,
         };
-        Ok(Self { host, addresses, probe, metrics_transport, security, gossip_keys, identification })
+        let client_ips = Vec::new();
+        Ok(Self { host, addresses, probe, client_ips, metrics_transport, security, gossip_keys, identification })
+    }
+
+    /// Adds `--client-ips`. Fails if one is beyond loopback without TLS or `--insecure`.
+    pub(super) fn with_client_ips(self, ips: Vec<(IpAddr, Origin)>) -> Result<Self, ConfigError> {
+        let exposed = ips.iter().find(|(ip, _)| !ip.is_loopback()).filter(|_| self.security == Security::Loopback);
+        if let Some((ip, origin)) = exposed {
+            let key = &keys::CLIENT_IPS.decl;
+            return Err(ConfigError::BeyondLoopback { key, origin: origin.clone(), address: ip.to_string() });
+        }
+        Ok(Self { client_ips: ips.into_iter().map(|(ip, _)| ip).collect(), ..self })
     }
 
     /// Returns the DNS name in this member's URLs, if it has one.
@@ -167,6 +181,10 @@ impl Network {
     /// Returns whether a restart at another address continues as the same member.
     pub(crate) fn follows_address(&self) -> bool {
         self.name().is_some() && self.identification.is_host_detected
+    }
+
+    pub(crate) fn is_ca_restart_manual(&self) -> bool {
+        self.identification.is_ca_restart_manual
     }
 
     pub(crate) fn gossip_pool(&self) -> Option<&str> {
@@ -200,10 +218,16 @@ impl Network {
         self.addresses[0]
     }
 
-    /// Returns etcd's client listen addresses: [`Self::client`], and also 127.0.0.1 if that is not loopback.
+    /// Returns etcd's client listen addresses: [`Self::client`], 127.0.0.1 if that is not loopback, and `--client-ips`.
     #[must_use]
     pub fn client_listen(&self) -> Vec<SocketAddr> {
-        client_listen(self.client())
+        let mut addresses = client_listen(self.client());
+        for address in self.client_ips.iter().map(|ip| SocketAddr::new(*ip, self.client().port())) {
+            if !addresses.contains(&address) {
+                addresses.push(address);
+            }
+        }
+        addresses
     }
 
     /// Returns etcd's peer address.

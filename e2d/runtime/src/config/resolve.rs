@@ -31,6 +31,7 @@ pub struct DraftConfig {
     probe: Option<Listen>,
     keys: KeyFiles,
     identification: Identification,
+    client_ips: Vec<(IpAddr, Origin)>,
     insecure: bool,
     pub(super) site: SiteConfig,
     label: Option<Label>,
@@ -91,6 +92,7 @@ fn draft(reader: &mut Reader<'_>) -> Read<DraftConfig> {
     let probe = reader.optional(&keys::PROBE_ADDR);
     let keys = reader.keys();
     let identification = reader.identification();
+    let client_ips = reader.many(&keys::CLIENT_IPS);
     let insecure = reader.one(&keys::INSECURE);
 
     let cluster = reader.cluster();
@@ -122,6 +124,7 @@ fn draft(reader: &mut Reader<'_>) -> Read<DraftConfig> {
         probe: probe?.map(|(listen, _)| listen),
         keys: keys?,
         identification: identification?,
+        client_ips: client_ips?,
         insecure: insecure?.0,
         site,
         label: label?.map(|(label, _)| label),
@@ -190,7 +193,8 @@ impl DraftConfig {
         });
         let probe = self.probe.map(|listen| listen.resolve(host));
         let network = Network::new(host, &listeners, probe, self.keys, self.insecure, identification)
-            .map_err(|problems| InvalidConfigError { problems })?;
+            .map_err(|problems| InvalidConfigError { problems })?
+            .with_client_ips(self.client_ips)?;
 
         Ok(RunConfig {
             site: self.site,

@@ -9,6 +9,7 @@ use crate::code::Code;
 use crate::config::RestoreFrom;
 use crate::engine::restore_from::origin;
 use crate::status::backups::{drill_age, last_drill, restorable};
+use crate::status::degraded::Degraded;
 use crate::status::metrics::RecordedDrill;
 use crate::store::{classify_error, damaged, misuse, snapshots, unreadable};
 use e2d_backup::catalogue::{Contents, Reader};
@@ -105,6 +106,7 @@ pub(crate) async fn run(
         has_credentials: engine.site.etcd_auth.is_configured(),
         has_restore_source: restore_source.is_some(),
         unreported_restore_source: restore_source.and_then(origin::url),
+        degraded: engine.degraded.clone(),
         replica: engine.replica.as_ref().map(|replica| replica.route.clone()),
         seeks_later_backups: checks.seeks_later_backups,
         later_backups: None,
@@ -172,6 +174,7 @@ struct Poller {
     has_restore_source: bool,
     /// The URL of `--restore-from`, until the log has said that the store has a lineage.
     unreported_restore_source: Option<String>,
+    degraded: Arc<Degraded>,
     replica: Option<Arc<Route>>,
     /// Whether the next listing is compared with the replica and the old versions. A node that starts without data does that once.
     seeks_later_backups: bool,
@@ -284,7 +287,7 @@ async fn poll_once(poller: &mut Poller, ttl: Duration) -> Result<StorePoll, Stor
     if let Some(stored_lineage) = stored_lineage
         && let Some(source) = poller.unreported_restore_source.take()
     {
-        origin::log(&**poller.reader.store(), stored_lineage, &source).await;
+        origin::report(&**poller.reader.store(), stored_lineage, &source, &poller.degraded).await;
     }
 
     // An operator is about to decide what becomes of an emptied store.

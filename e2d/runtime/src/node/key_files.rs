@@ -1,51 +1,47 @@
 //! Loads certificates and gossip keys at startup and on SIGHUP. Certificates also reload when their files change.
 //!
 //! An invalid file is fatal at startup. On reload it is logged and the previous one stays in use, so a partial renewal
-//! causes no outage. etcd rereads its own certificates at every handshake.
+//! causes no outage.
 
+mod in_use;
 pub(crate) mod peers;
+pub(crate) mod staged;
+
+pub(crate) use in_use::CertificatesInUse;
 
 use crate::code::Code;
 use crate::config::{GossipKeys, KeyPair, Keys, Network, keys};
 use crate::proto::Certificate;
 use camino::{Utf8Path, Utf8PathBuf};
-use e2d_etcd::client::TlsSettings;
 use e2d_gossip::{Keyring, MasterSecret};
 use e2d_pki::gossip::SecretError;
 use e2d_pki::inspect::{self, Content};
-use e2d_pki::tls::{self, LiveIdentity};
 use e2d_pki::{
     GossipSecret, GossipSecrets, Identity, IdentityError, IdentityFiles, SecretSource, Usage, Validity, Warning,
 };
-use e2d_support::error::chain;
 use jiff::Timestamp;
 use rustls::pki_types::ServerName;
-use rustls::time_provider::DefaultTimeProvider;
 use std::collections::BTreeSet;
 use std::error::Error;
 use std::net::IpAddr;
 use std::os::unix::fs::MetadataExt as _;
-use std::sync::{Arc, PoisonError, RwLock};
-use tokio::sync::watch;
-use tokio_rustls::TlsAcceptor;
+use std::sync::Arc;
 use zeroize::Zeroizing;
 
 const SERVER: &str = keys::SERVER_CERT.decl.name;
 const PEER: &str = keys::PEER_CERT.decl.name;
 
-/// The certificates of this node.
+/// This node's configured certificates, which have passed verification.
+#[derive(Clone)]
 pub(crate) struct Certificates {
-    pub(crate) keys: Keys,
+    keys: Keys,
     /// For the server and the peer certificate.
     hosts: [ExpectedHost; 2],
-    server: Arc<LiveIdentity>,
-    peer: Arc<LiveIdentity>,
-    pub(crate) expiries: RwLock<Vec<Certificate>>,
-    /// Descriptions of the TLS handshake errors between members that etcd keeps logging.
-    pub(crate) rejections: RwLock<Vec<String>>,
+    pairs: staged::Pairs,
 }
 
 /// The host that others connect to, and so should be a SAN of a certificate.
+#[derive(Clone)]
 struct ExpectedHost {
     host: String,
     /// Whether a missing SAN is an error, rather than a warning.
@@ -103,13 +99,14 @@ fn flag_at_fault(keys: &Keys, flag: &'static str, pair: &KeyPair, error: &Identi
 }
 
 /// Loads this node's server or peer key pair, and verifies it against the CA as a client or peer would. `flag` names
-/// the setting, which selects the required key usage and appears in errors.
+/// the setting, which selects the required key usage and appears in errors. Adds what is not an error to `warnings`.
 fn load(
     keys: &Keys,
     flag: &'static str,
     pair: &KeyPair,
     expected: &ExpectedHost,
-) -> Result<Identity, CertificateError> {
+    warnings: &mut Vec<String>,
+) -> Result<Arc<Identity>, CertificateError> {
     let now = Timestamp::now();
     let unusable = |source| CertificateError::Unusable { flag: flag_at_fault(keys, flag, pair, &source), source };
     let identity = Identity::load(&files(keys, pair), now).map_err(unusable)?;
@@ -117,7 +114,7 @@ fn load(
         if matches!(warning, Warning::GroupCanReachKey { path, .. } if is_mounted_for_group(path)) {
             continue;
         }
-        tracing::warn!(what = %warning, reason = %Code::CertificateWarning, "certificate needs attention");
+        warnings.push(warning.to_string());
     }
 
     // A peer certificate is used both to accept and to open connections.
@@ -131,16 +128,11 @@ fn load(
             return Err(CertificateError::Refused { flag, path, authority: keys.ca_cert.clone(), why });
         }
 
-        tracing::warn!(
-            file = %path,
-            why,
-            reason = %Code::CertificateWarning,
-            "certificate has no SAN for this node's {}",
-            if expected.host.parse::<IpAddr>().is_ok() { "IP address" } else { "name" }
-        );
+        let kind = if expected.host.parse::<IpAddr>().is_ok() { "IP address" } else { "name" };
+        warnings.push(format!("{path}: certificate has no SAN for this node's {kind}: {why}"));
     }
 
-    Ok(identity)
+    Ok(Arc::new(identity))
 }
 
 /// Returns whether root owns the key and its group can only read it, like a Secret in a Pod with `fsGroup`. No stricter
@@ -164,92 +156,44 @@ impl Certificates {
             ExpectedHost { host: network.advertised_host(network.peer()), is_required: is_new },
         ];
 
-        let server = LiveIdentity::new(load(keys, SERVER, &keys.server, &hosts[0])?);
-        let peer = LiveIdentity::new(load(keys, PEER, &keys.peer, &hosts[1])?);
-        let all = Self {
-            keys: keys.clone(),
-            hosts,
-            server,
-            peer,
-            expiries: RwLock::default(),
-            rejections: RwLock::default(),
-        };
-        all.update_expiries();
-        Ok(all)
+        Self::read(keys, hosts)
     }
 
-    /// Reloads both key pairs, keeping the previous one on error.
-    pub(crate) fn reload(&self) {
-        let pairs = [
-            (SERVER, &self.server, &self.keys.server, &self.hosts[0]),
-            (PEER, &self.peer, &self.keys.peer, &self.hosts[1]),
-        ];
-        for (flag, live, pair, host) in pairs {
-            match load(&self.keys, flag, pair, host).map(|identity| live.replace(identity)) {
-                Ok(_) => tracing::info!(file = %pair.cert, "certificate reloaded"),
-                Err(error) => {
-                    let (hint, error) = (error.date_hint(&self.keys), chain(&error));
-                    tracing::error!(
-                        error,
-                        hint,
-                        reason = %Code::CertificateInvalid,
-                        "failed to reload certificate; keeping the previous one"
-                    );
-                }
-            }
+    fn reread(&self) -> Result<Self, CertificateError> {
+        Self::read(&self.keys, self.hosts.clone())
+    }
+
+    /// Warns only about files that are accepted, because refused ones are read again and again.
+    fn read(keys: &Keys, hosts: [ExpectedHost; 2]) -> Result<Self, CertificateError> {
+        let mut warnings = Vec::new();
+        let server = load(keys, SERVER, &keys.server, &hosts[0], &mut warnings)?;
+        let peer = load(keys, PEER, &keys.peer, &hosts[1], &mut warnings)?;
+
+        for warning in warnings {
+            tracing::warn!(what = warning, reason = %Code::CertificateWarning, "certificate needs attention");
         }
-        self.update_expiries();
+        Ok(Self { keys: keys.clone(), hosts, pairs: [server, peer] })
     }
 
-    /// Returns a mutual TLS acceptor, with ALPN for HTTP/2 if `http2`.
-    pub(crate) fn acceptor(&self, http2: bool) -> Result<TlsAcceptor, rustls::Error> {
-        let mut config = tls::server_config(&self.server, Arc::new(DefaultTimeProvider))?;
-        config.alpn_protocols = vec![if http2 { b"h2".to_vec() } else { b"http/1.1".to_vec() }];
-        Ok(TlsAcceptor::from(Arc::new(config)))
-    }
-
-    /// Returns TLS settings for another member's client port, which accepts the peer certificate.
-    pub(crate) fn client(&self, host: &str) -> Result<TlsSettings, Box<dyn Error + Send + Sync>> {
-        let config = tls::client_config(&self.peer, Arc::new(DefaultTimeProvider))?;
-        let (_, config) = watch::channel(Arc::new(config));
-        Ok(TlsSettings { name: ServerName::try_from(host.to_owned())?, config })
-    }
-
-    /// Returns the validity of the server and peer certificates, and of the CA file.
     pub(crate) fn expiries(&self) -> Vec<Certificate> {
-        self.expiries.read().unwrap_or_else(PoisonError::into_inner).clone()
+        expiries(&self.keys, [&self.pairs[0], &self.pairs[1]])
     }
+}
 
-    /// Describes the certificate errors between members that etcd keeps logging.
-    pub(crate) fn rejections(&self) -> Vec<String> {
-        self.rejections.read().unwrap_or_else(PoisonError::into_inner).clone()
-    }
+/// Returns the validity of the server and peer certificates, and of their CAs.
+fn expiries(keys: &Keys, [server, peer]: [&Identity; 2]) -> Vec<Certificate> {
+    let mut all = vec![
+        expiry("server", &keys.server.cert, server.certificate().validity),
+        expiry("peer", &keys.peer.cert, peer.certificate().validity),
+    ];
 
-    /// Returns whether the loaded certificates have the same validity dates as those on disk.
-    pub(crate) fn is_current(&self) -> bool {
-        let pairs = [(&self.server, &self.keys.server), (&self.peer, &self.keys.peer)];
-        pairs.iter().all(|(live, pair)| validities(&pair.cert).first() == Some(&live.current().certificate().validity))
-    }
-
-    pub(crate) fn update_expiries(&self) {
-        let leaf = |kind: &str, live: &LiveIdentity, path: &Utf8Path| {
-            let used = live.current().certificate().validity;
-            // etcd reads the file itself, so a certificate that e2d refused to load is still served.
-            let stored = validities(path).first().copied().unwrap_or(used);
-            let (not_before, not_after) =
-                (used.not_before.max(stored.not_before), used.not_after.min(stored.not_after));
-            expiry(kind, path, Validity { not_before, not_after })
-        };
-        let mut all =
-            vec![leaf("server", &self.server, &self.keys.server.cert), leaf("peer", &self.peer, &self.keys.peer.cert)];
-        // During a CA rotation, any CA in the bundle is sufficient, so use the widest validity.
-        let bundle = validities(&self.keys.ca_cert).into_iter().reduce(|one, other| Validity {
-            not_before: one.not_before.min(other.not_before),
-            not_after: one.not_after.max(other.not_after),
-        });
-        all.extend(bundle.map(|validity| expiry("authority", &self.keys.ca_cert, validity)));
-        *self.expiries.write().unwrap_or_else(PoisonError::into_inner) = all;
-    }
+    // During a CA rotation, any CA in the bundle is sufficient, so use the widest validity.
+    let bundle = e2d_pki::trust::cas(server).iter().map(|ca| ca.validity).reduce(|one, other| Validity {
+        not_before: one.not_before.min(other.not_before),
+        not_after: one.not_after.max(other.not_after),
+    });
+    all.extend(bundle.map(|validity| expiry("authority", &keys.ca_cert, validity)));
+    all
 }
 
 /// Reads the validity of each certificate in a file. Returns nothing if the file is unreadable.

@@ -8,7 +8,7 @@ use std::fmt::Display;
 use std::sync::{Mutex, PoisonError};
 
 /// Returns the reason codes of all conditions, which are the labels of `e2d_degraded`.
-pub(crate) fn reasons() -> [String; 21] {
+pub(crate) fn reasons() -> [String; 24] {
     [
         Code::EtcdCrashLoop.to_string(),
         Code::PeerCertificateRejected.to_string(),
@@ -31,6 +31,9 @@ pub(crate) fn reasons() -> [String; 21] {
         Code::DrillOverdue.to_string(),
         CoreCode::InsufficientDiskSpace.to_string(),
         Code::AddressLost.to_string(),
+        Code::CertificateInvalid.to_string(),
+        Code::CaChangeStalled.to_string(),
+        Code::RestoreFromIgnored.to_string(),
     ]
 }
 

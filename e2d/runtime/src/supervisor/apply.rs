@@ -28,7 +28,7 @@ use crate::code::Code;
 use crate::engine::Etcd;
 use crate::node::disk::files;
 use e2d_core::base::id::MemberId;
-use e2d_core::decision::action::Action;
+use e2d_core::decision::action::{Action, StopReason};
 use e2d_core::decision::step::Step;
 use e2d_core::observe::{ExitCause, World};
 use e2d_core::plan::Track;
@@ -180,14 +180,20 @@ impl Executor {
 
     /// Runs one step to completion.
     pub(super) async fn apply_step(self: &Arc<Self>, step: &Step, world: &World) -> Result<StepOutcome, String> {
-        let engine = self.context.engine()?;
         match step {
+            Step::StopForCa => {
+                self.stop(&StopReason::Shutdown, world).await;
+                Ok(StepOutcome::Done)
+            }
             Step::Action(action) => match Box::pin(self.apply(action, world)).await {
                 Outcome::Conflict(error) | Outcome::Failed(error) => Err(error),
                 _ => Ok(StepOutcome::Done),
             },
-            Step::CompareBackups => Box::pin(engine.compare_backups(&**self, world)).await.map(StepOutcome::Compared),
+            Step::CompareBackups => {
+                Box::pin(self.context.engine()?.compare_backups(&**self, world)).await.map(StepOutcome::Compared)
+            }
             Step::BeginBranch(new) => {
+                let engine = self.context.engine()?;
                 if new.branch.is_fork() {
                     engine.forget_checksums().await;
                 }
@@ -234,7 +240,7 @@ impl Executor {
             Action::Prune => self.prune(world).await,
             Action::Drill { archive } => Box::pin(self.drill(*archive, world)).await,
 
-            Action::Start(launch) => self.start(launch).await,
+            Action::Start(launch) => self.start(launch, world).await,
             Action::OpenGate => self.open_gate(),
             Action::Stop { why } => self.stop(why, world).await,
             Action::Quarantine(evidence) => self.quarantine(evidence.because()).await,

@@ -8,7 +8,7 @@ use crate::engine::Engine;
 use crate::engine::replica::Replicator;
 use crate::node::disk::scratch::DRILL_DIR;
 use crate::node::disk::{RESTORED_DATABASE, SCRATCH, foreign_owner, retention, store_dir};
-use crate::node::key_files::{self, CertificateError, Certificates};
+use crate::node::key_files::{self, CertificateError, Certificates, CertificatesInUse, staged};
 use crate::status::degraded::Degraded;
 use crate::status::proof::Proof;
 use crate::store;
@@ -60,7 +60,7 @@ pub(crate) struct Context {
     /// The part of the configuration that the core uses.
     pub(crate) policy: Policy,
     /// The certificates, if TLS is configured.
-    pub(crate) certificates: Option<Certificates>,
+    pub(crate) certificates: Option<CertificatesInUse>,
     /// The login to the local etcd, if credentials are configured.
     pub(crate) etcd_session: Option<Arc<Session>>,
     /// Conditions that put the cluster at risk.
@@ -121,10 +121,7 @@ impl Context {
         };
 
         let keys = config.network.security().keys();
-        // Only a new member's certificate must cover the peer IP. An existing member keeps its peer URL, which may use
-        // a DNS name instead.
-        let is_new_member = !data_dir.join("member").exists();
-        let certificates = keys.map(|keys| load_certificates(keys, &config.network, is_new_member)).transpose()?;
+        let certificates = keys.map(|keys| load_certificates(keys, &config.network, &data_dir)).transpose()?;
         let keyring = key_files::keyring(&config.network).map_err(|error| {
             key_failure(Code::GossipKeyInvalid, error, "the gossip key is derived from --ca-key or --gossip-key-file")
         })?;
@@ -250,9 +247,13 @@ fn replicator(
 }
 
 /// Loads the certificates, after reissuing any that are not yet valid.
-fn load_certificates(keys: &Keys, network: &Network, is_new: bool) -> Result<Certificates, Failure> {
+fn load_certificates(keys: &Keys, network: &Network, data_dir: &Utf8Path) -> Result<CertificatesInUse, Failure> {
     super::renewal::reissue_future_certificates(keys);
-    Certificates::load(keys, network, is_new).map_err(|error| {
+
+    // Only a new member's certificate must cover the peer IP. An existing member keeps its peer URL, which may use a
+    // DNS name instead.
+    let is_new_member = !data_dir.join("member").exists();
+    let configured = Certificates::load(keys, network, is_new_member).map_err(|error| {
         let usual_hint = match error {
             CertificateError::Refused { .. } => {
                 "issue this node's certificates from that CA with `e2d pki gencerts --hosts ADDRESS`; `e2d pki inspect` \
@@ -263,13 +264,16 @@ fn load_certificates(keys: &Keys, network: &Network, is_new: bool) -> Result<Cer
         let hint = error.date_hint(keys);
         let hint = hint.as_deref().unwrap_or(usual_hint);
         key_failure(Code::CertificateInvalid, error.into(), hint)
-    })
+    })?;
+
+    CertificatesInUse::open(configured, &datadir::state_dir(data_dir))
+        .map_err(|error| key_failure(Code::CertificateInvalid, error.into(), "check the files with `e2d pki inspect`"))
 }
 
 /// Validates the etcd credentials, and creates the session for the local etcd.
 fn etcd_session(
     config: &RunConfig,
-    certificates: Option<&Certificates>,
+    certificates: Option<&CertificatesInUse>,
     data_dir: &Utf8Path,
 ) -> Result<Option<Arc<Session>>, Box<dyn Error + Send + Sync>> {
     let auth = &config.site.etcd_auth;
@@ -387,7 +391,7 @@ fn is_reserved(inside: &Utf8Path) -> bool {
     match (names.next().as_deref(), names.next().as_deref()) {
         (None | Some("member"), _) => true,
         (Some("e2d"), second) => {
-            matches!(second, None | Some("quarantine" | "restore" | SCRATCH | DRILL_DIR))
+            matches!(second, None | Some("quarantine" | "restore" | SCRATCH | DRILL_DIR | staged::DIRECTORY))
         }
         _ => false,
     }

@@ -1,15 +1,14 @@
 //! Converts between the types of the core, backup and etcd crates.
 
 use super::context::Context;
-use crate::config::{KeyPair, Security};
 use crate::node::disk::foreign_owner;
+use crate::node::key_files::staged;
 use crate::status::full_disk::DISK_FULL;
-use camino::Utf8Path;
 use e2d_core::decision::action::{Cluster, Launch};
 use e2d_core::observe::{self, DataDir, DiskData, ExitCause};
 use e2d_etcd::child::{Cause, Exit};
 use e2d_etcd::datadir::Contents as Data;
-use e2d_etcd::launch::{self, Start, Tls, Tuning, Url, UrlError, Urls};
+use e2d_etcd::launch::{self, Start, Tuning, Url, UrlError, Urls};
 use e2d_etcd::version::EtcdVersion;
 
 /// Converts an inspection of the data directory into the planner's type. `etcd_version` is that of the binary that
@@ -127,12 +126,10 @@ pub(crate) fn configured(
     start: Start,
 ) -> Result<launch::Launch, UrlError> {
     let network = &context.config.network;
-    let (client_tls, peer_tls) = match network.security() {
-        Security::Keys(keys) => (Some(tls(&keys.server, &keys.ca_cert)), Some(tls(&keys.peer, &keys.ca_cert))),
-        Security::Loopback | Security::Insecure => (None, None),
-    };
+    let has_tls = network.security().keys().is_some();
+    let [client_tls, peer_tls] = staged::etcd_files(&context.state_dir).map(|files| has_tls.then_some(files));
 
-    let scheme = if client_tls.is_some() { "https" } else { "http" };
+    let scheme = if has_tls { "https" } else { "http" };
     let url = |address: &std::net::SocketAddr| format!("{scheme}://{address}").parse::<Url>();
     let peer = Urls { listen: vec![url(&network.peer())?], advertise: vec![context.me.peer_url.parse()?] };
     let client = Urls {
@@ -163,9 +160,4 @@ pub(crate) fn configured(
         },
         extra: etcd.extra.clone(),
     })
-}
-
-fn tls(pair: &KeyPair, ca_cert: &Utf8Path) -> Tls {
-    let absolute = |path: &Utf8Path| camino::absolute_utf8(path).unwrap_or_else(|_| path.to_owned());
-    Tls { certificate: absolute(&pair.cert), key: absolute(&pair.key), authority: absolute(ca_cert) }
 }

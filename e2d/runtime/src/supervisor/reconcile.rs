@@ -15,6 +15,7 @@ mod startup_check;
 mod steps;
 mod store;
 mod termination;
+mod trust;
 
 use super::apply::Executor;
 use super::context::Context;
@@ -118,6 +119,7 @@ pub(super) struct Reconciler {
     forecast: Forecast,
     backups: BackupHealth,
     steps: steps::Steps,
+    ca_change: trust::CaChange,
     /// Each peer's latest unanswered startup check.
     startup_checks: BTreeMap<NodeId, e2d_gossip::IncomingRequest>,
 }
@@ -176,6 +178,7 @@ impl Reconciler {
             forecast: Forecast::default(),
             backups: BackupHealth::default(),
             steps: steps::Steps::default(),
+            ca_change: trust::CaChange::default(),
             startup_checks: BTreeMap::new(),
             context,
         }
@@ -244,6 +247,8 @@ impl Reconciler {
                 Ok(None) => {}
                 Err(error) => return LoopExit::GossipFailed(error),
             }
+
+            self.follow_tls_files().await;
 
             // The steps above may have blocked.
             self.world.set_time(self.context.now());

@@ -7,7 +7,7 @@
 use crate::code::Code;
 use crate::config::Keys;
 use crate::node::key_files::peers::Rejections;
-use crate::node::key_files::{Certificates, validities};
+use crate::node::key_files::{CertificatesInUse, validities};
 use crate::supervisor::context::Context;
 use crate::supervisor::event::Event;
 use camino::Utf8PathBuf;
@@ -17,7 +17,7 @@ use e2d_pki::renew::{self, Issuer, RenewalResult};
 use e2d_support::error::chain;
 use jiff::Timestamp;
 use std::os::unix::fs::MetadataExt;
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::mpsc;
 
@@ -77,7 +77,8 @@ impl Watcher {
         // A certificate that was issued while the clock was ahead, or that a clock jump has expired, locks out every
         // client. It cannot wait for the hourly check.
         let dates = certificates.expiries();
-        let is_not_yet_valid = dates.iter().any(|certificate| now_seconds < certificate.not_before_seconds);
+        let is_not_yet_valid = dates.iter().any(|certificate| now_seconds < certificate.not_before_seconds)
+            || (certificates.refusal().is_some() && has_future_certificate(&certificates.keys));
         let expired_by_clock_step =
             has_clock_jumped && dates.iter().any(|certificate| now_seconds > certificate.not_after_seconds);
 
@@ -90,27 +91,26 @@ impl Watcher {
         }
         if should_reissue {
             self.reissued_at = Some(Instant::now());
+        } else if !is_not_yet_valid {
+            self.reissued_at = None;
         }
 
-        // A certificate becomes valid without its file changing, so retry a reload that was refused.
-        // `reissued_at` is set only if an earlier poll found one not yet valid.
-        let became_valid = !is_not_yet_valid && self.reissued_at.take().is_some() && !certificates.is_current();
-        let file_stamps = stamps(certificates);
         // A renewal replaces several files, so wait until they stop changing.
-        let has_settled_change = file_stamps != self.loaded && file_stamps == self.last_seen;
-        if became_valid || has_settled_change {
+        let file_stamps = stamps(certificates);
+        if file_stamps == self.loaded {
+            certificates.retry_reload();
+        } else if file_stamps == self.last_seen {
             certificates.reload();
             self.loaded = file_stamps;
         }
         self.last_seen = file_stamps;
 
-        let rejections = self.rejections.poll();
-        *certificates.rejections.write().unwrap_or_else(PoisonError::into_inner) = rejections;
+        certificates.set_rejections(self.rejections.poll());
         self
     }
 }
 
-fn stamps(certificates: &Certificates) -> FileStamps {
+fn stamps(certificates: &CertificatesInUse) -> FileStamps {
     let Keys { ca_cert, server, peer, .. } = &certificates.keys;
     [ca_cert, &server.cert, &server.key, &peer.cert, &peer.key].map(|path| {
         let file = std::fs::metadata(path).ok()?;
@@ -120,12 +120,16 @@ fn stamps(certificates: &Certificates) -> FileStamps {
 
 /// Reissues the server and peer certificates before startup if one is not yet valid, and the CA key is configured.
 pub(super) fn reissue_future_certificates(keys: &Keys) {
+    if has_future_certificate(keys) {
+        renew(keys);
+    }
+}
+
+fn has_future_certificate(keys: &Keys) -> bool {
     let now = Timestamp::now();
     let is_not_yet_valid =
         |cert: &Utf8PathBuf| validities(cert).first().is_some_and(|validity| now < validity.not_before);
-    if is_not_yet_valid(&keys.server.cert) || is_not_yet_valid(&keys.peer.cert) {
-        renew(keys);
-    }
+    is_not_yet_valid(&keys.server.cert) || is_not_yet_valid(&keys.peer.cert)
 }
 
 /// Reissues the server and peer certificates on disk if they are due and the CA key is configured. Failures are only

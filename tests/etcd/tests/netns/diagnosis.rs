@@ -82,11 +82,19 @@ fn peer_certificate_from_another_ca_is_diagnosed_on_both_sides() -> Result<()> {
     let mut cluster = Setup::new("other_ca", 3).with_tls().spares(1).health_check_timeout("5m").build()?;
     cluster.use_untrusted_ca(4)?;
     cluster.set_flags(1, &["--name", "first"]);
+    cluster.all().try_for_each(|n| cluster.use_own_ca_file(n))?;
     cluster.start_all()?;
     cluster.wait_healthy("at bootstrap")?;
-    // e2d keeps its previous certificate, but etcd reads the file, and needs it for its new connections.
+
+    // Machine 1 trusts both CAs, so it accepts its own certificate. Without its copies, it has no other to serve.
+    cluster.power_off(1)?;
+    let cas = ["pki/ca.crt", "pki-other/ca.crt"].map(|file| fs_err::read_to_string(cluster.dir().join(file)));
+    let bundle: String = cas.into_iter().collect::<std::io::Result<_>>()?;
+    fs_err::write(cluster.dir().join("pki/n1/ca.crt"), bundle)?;
     cluster.set_certificate_fault("peer", CertificateFault::OtherCa)?;
-    cluster.kill_etcd(1)?;
+    fs_err::remove_dir_all(cluster.data_dir(1).join("e2d/tls"))?;
+    cluster.start(1)?;
+
     wait_for_health(&cluster, 1, "PeerCertificateRejected", "rejects this node's certificate")?;
     let status = wait_for_health(
         &cluster,
@@ -100,9 +108,7 @@ fn peer_certificate_from_another_ca_is_diagnosed_on_both_sides() -> Result<()> {
     cluster.set_certificate_fault("peer", CertificateFault::Valid)?;
     cluster.wait_healthy("with a valid certificate")?;
     wait_for_health(&cluster, 2, "", "etcd is serving")?;
-    let gate = log_gate()
-        .allow("CertificateInvalid", "the peer certificate is signed by another CA")
-        .allow("EtcdCrashLoop", "etcd cannot reach its peers");
+    let gate = log_gate().allow("EtcdCrashLoop", "etcd cannot reach its peers");
     cluster.finish(&gate.allow("PeerCertificateRejected", "the peer certificate is signed by another CA"))
 }
 

@@ -25,6 +25,7 @@ mod status_page;
 mod steps;
 mod store_servers;
 mod survivor;
+mod trust;
 mod upgrades;
 
 use anyhow::{Context as _, Result, ensure};

@@ -13,6 +13,7 @@ mod volumes;
 use anyhow::{Context as _, Result, ensure};
 use e2d_testkit::{LogGate, wait_for, wait_for_text};
 use e2d_tests_kube::Laptop;
+use e2d_tests_kube::Random;
 use serde_json::{Value, json};
 use std::time::Duration;
 
@@ -99,27 +100,6 @@ impl Shop {
     fn finish(self) -> Result<()> {
         self.0.local(&["down"])?;
         self.0.passed(&LogGate::new())
-    }
-}
-
-/// A linear congruential generator, with Knuth's constants.
-struct Random(u64);
-
-impl Random {
-    /// Seeds it from `E2D_TEST_SEED`.
-    fn from_environment() -> Result<Self> {
-        let seed = std::env::var("E2D_TEST_SEED").map_or(Ok(0), |seed| seed.parse())?;
-        e2d_tests_kube::print_measurement("seed", &seed);
-        Ok(Self(seed))
-    }
-
-    fn below(&mut self, limit: usize) -> usize {
-        self.0 = self.0.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1_442_695_040_888_963_407);
-        (self.0 >> 33) as usize % limit
-    }
-
-    fn pick<T: Clone>(&mut self, items: &[T]) -> T {
-        items[self.below(items.len())].clone()
     }
 }
 

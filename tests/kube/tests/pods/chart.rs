@@ -145,6 +145,25 @@ fn with_existing_secrets_nothing_has_access_to_kubernetes() -> Result<()> {
 }
 
 #[test]
+fn a_trust_bundle_replaces_the_ca_of_the_secret() -> Result<()> {
+    for kind in ["configMap", "secret"] {
+        let values = json!({"tls": {"secret": "own", "trustBundle": {kind: "roots", "key": "bundle.pem"}}});
+
+        let manifest = Manifest::render(&values)?;
+
+        let mut volumes = manifest.pod()["volumes"].as_array().into_iter().flatten();
+        let tls = volumes.find(|volume| volume["name"] == "tls").context("no TLS volume")?;
+        let pair = ["tls.crt", "tls.key"].map(|file| json!({"key": file, "path": file}));
+        let expected = json!([
+            {kind: {"name": "roots", "items": [{"key": "bundle.pem", "path": "ca.crt"}]}},
+            {"secret": {"name": "own", "items": pair}},
+        ]);
+        assert_eq!(tls["projected"]["sources"], expected);
+    }
+    Ok(())
+}
+
+#[test]
 fn cert_manager_issues_the_names_of_five_members() -> Result<()> {
     let tls = json!({"issuerRef": {"name": "ca"}, "extraHosts": ["10.0.0.1"]});
 

@@ -96,8 +96,8 @@ pub(super) const E2D_SETTINGS: Table = &[
     ("snapshot-backup-url snapshot-url", Some("backups_bucket")),
     ("snapshot-retention-time", Some("e2d_snapshot_retention_time")),
     (
-        "bootstrap-addrs ca-cert data-dir drain-wait-file gossip-key-file host name peer-cert peer-discovery peer-key
-        quorum-loss-policy resume server-cert server-key snapshot-kms-key snapshot-lifecycle",
+        "bootstrap-addrs ca-cert ca-restart data-dir drain-wait-file gossip-key-file host name peer-cert peer-discovery
+        peer-key quorum-loss-policy resume server-cert server-key snapshot-kms-key snapshot-lifecycle",
         None,
     ),
 ];

@@ -22,6 +22,8 @@ impl Controller {
             ("E2D_REQUIRED_CLUSTER_SIZE", addresses.len().to_string()),
             ("E2D_BOOTSTRAP_ADDRS", addresses.join(",")),
             ("E2D_CA_CERT", self.ca_path(ClusterCa::Etcd).into_string()),
+            // The boot restarts e2d for a changed CA, in turn with the API servers.
+            ("E2D_CA_RESTART", "manual".to_owned()),
             ("E2D_GOSSIP_KEY_FILE", file(GOSSIP_KEY)),
             ("E2D_SERVER_CERT", file("etcd/pki/server.crt")),
             ("E2D_SERVER_KEY", file("etcd/pki/server.key")),

@@ -7,6 +7,7 @@ pub(super) enum Code {
     BackupPending,
     BootstrapBlocked,
     BranchRecordMissing,
+    CaRestart,
     CopyCheckPending,
     CopyFenced,
     NameUnconfirmed,

@@ -3,8 +3,8 @@
 use crate::base::id::Nonce;
 use crate::decision::action::Kind;
 use crate::observe::{DataDir, ExitCause, Gate, OtherBackups, Process, World};
-use crate::protocol::branches;
 use crate::protocol::query::{backup, membership, store};
+use crate::protocol::{branches, trust};
 use crate::state::epoch_end::AfterPause;
 use crate::state::lineage::LineageState;
 use crate::state::local_state::Phase;
@@ -105,6 +105,7 @@ pub fn own_details(world: &World) -> NodeDetails {
         is_stopping: world.stopping,
         sees_divergence: backup::sees_divergence(world),
         sees_backup_loss: backup::loss(world).is_some(),
+        trust: trust::announcement(world),
         ..world.extension().local.clone()
     }
 }

@@ -4,7 +4,7 @@ use super::cluster::GOSSIP_PORT;
 use super::table;
 use crate::config::address::{self, Listen};
 use crate::config::error::ValueError;
-use crate::config::key::{Decl, Key, Section};
+use crate::config::key::{Decl, Key, Section, Shape};
 use std::net::IpAddr;
 
 const LISTEN: &str = "IP, :PORT or IP:PORT";
@@ -84,6 +84,15 @@ table! {
         .detail("`0.0.0.0` means the `host` address. etcd also listens on 127.0.0.1, on the same port.")
         .allowed(LISTEN, "10.0.0.1:2379")
         .parse_with(client);
+
+    CLIENT_IPS: IpAddr = Decl::new(Section::Network, "client-ips", "IP,...", "Further addresses at which etcd accepts clients")
+        .shape(Shape::Commas)
+        .detail(
+            "They use the port of `client-addr`, and are not advertised. On a dual-stack host, list its address of \
+             the other family.",
+        )
+        .allowed("IP addresses of this machine, separated by commas", "fd00::1")
+        .parse_with(address::host);
 
     PEER_ADDR: Listen = Decl::new(Section::Network, "peer-addr", "ADDR", "Listen address for etcd peer traffic")
         .default("0.0.0.0:2380")

@@ -1,12 +1,21 @@
 //! Configuration keys for TLS and gossip encryption.
 
 use super::table;
+use crate::config::error::ValueError;
 use crate::config::key::{Decl, Key, Section, Shape};
 use crate::config::value;
 use camino::Utf8PathBuf;
 
 const CERTIFICATE: &str = "a PEM certificate file";
 const PRIVATE_KEY: &str = "a PEM private key file, readable only by its owner";
+
+fn is_manual(text: &str) -> Result<bool, ValueError> {
+    match text {
+        "auto" => Ok(false),
+        "manual" => Ok(true),
+        _ => Err(ValueError::new("unknown mode")),
+    }
+}
 
 table! {
     INSECURE: bool = Decl::new(
@@ -28,6 +37,16 @@ table! {
         .old_default("none")
         .allowed(CERTIFICATE, "/etc/kubernetes/etcd/pki/ca.crt")
         .parse_with(value::path);
+
+    CA_RESTART: bool = Decl::new(Section::Security, "ca-restart", "MODE", "Whether e2d restarts etcd when `ca-cert` changes")
+        .default("auto")
+        .detail(
+            "etcd reads its CAs only at a start. With `auto`, the members restart one at a time. With `manual`, the \
+             status says when you have to restart e2d. In both modes, a member serves a certificate of a new CA only \
+             once all members trust it.",
+        )
+        .allowed("auto or manual", "manual")
+        .parse_with(is_manual);
 
     CA_KEY: Utf8PathBuf = Decl::new(Section::Security, "ca-key", "FILE", "etcd CA private key")
         .old_default("none")

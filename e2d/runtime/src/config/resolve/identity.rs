@@ -8,12 +8,13 @@ impl Reader<'_> {
     pub(super) fn identification(&mut self) -> Read<Identification> {
         let name = self.optional(&keys::ADVERTISE_HOST);
         let pool = self.optional(&keys::GOSSIP_POOL);
+        let ca_restart = self.one(&keys::CA_RESTART);
         let (name, pool) = (name?.map(|(name, _)| name), pool?.map(|(pool, _)| pool));
 
         if name.is_some() {
             self.check_name_settings(pool.is_some())?;
         }
-        Ok(Identification { name, pool, is_host_detected: false })
+        Ok(Identification { name, pool, is_host_detected: false, is_ca_restart_manual: ca_restart?.0 })
     }
 
     fn check_name_settings(&mut self, has_pool: bool) -> Read<()> {
@@ -49,6 +50,17 @@ mod tests {
 
         assert_eq!(network.advertised(network.peer()), "etcd-0.etcd:2380");
         assert_eq!(network.gossip().to_string(), "10.0.0.7:7980");
+    }
+
+    #[test]
+    fn a_dual_stack_pod_accepts_clients_at_both_addresses() {
+        let ips = ("client-ips", "10.0.0.7,fd00::7");
+
+        let network = resolve(&[&NAMED[..], &[ips]].concat()).unwrap().network;
+
+        let addresses: Vec<String> = network.client_listen().iter().map(ToString::to_string).collect();
+        assert_eq!(addresses, ["10.0.0.7:2379", "127.0.0.1:2379", "[fd00::7]:2379"]);
+        assert!(resolve(&[ips]).is_err(), "etcd is exposed without TLS or --insecure");
     }
 
     #[test]

@@ -3,6 +3,7 @@
 
 use crate::code::Code;
 use crate::config::RestoreFrom;
+use crate::status::degraded::Degraded;
 use crate::store::misuse::began_without_import;
 use e2d_backup::store::{Condition, Key, Store};
 use e2d_core::base::id::LineageId;
@@ -19,7 +20,7 @@ pub(crate) fn url(settings: &RestoreFrom) -> Option<String> {
     Some(crate::store::connect(&settings.access).ok()??.describe())
 }
 
-/// Records a new lineage's source. Only a warning depends on the record, so a failure does not fail the import.
+/// Records a new lineage's source. Only a report depends on the record, so a failure does not fail the import.
 pub(super) async fn record(store: &dyn Store, lineage: LineageId, source: &str) {
     let Some(key) = key(lineage) else { return };
     if let Err(error) = store.put(&key, source.as_bytes(), Condition::Absent).await {
@@ -39,15 +40,13 @@ pub(crate) async fn is_other(store: &dyn Store, lineage: &Lineage, source: &str)
     began_without_import(lineage)
 }
 
-/// Logs that `--restore-from` has no effect on a store with this lineage.
-pub(crate) async fn log(store: &dyn Store, lineage: &Lineage, source: &str) {
+/// Reports that `--restore-from` has no effect on a store with this lineage. If the cluster lacks the data that the
+/// operator asked for, it must not look healthy.
+pub(crate) async fn report(store: &dyn Store, lineage: &Lineage, source: &str, degraded: &Degraded) {
     if is_other(store, lineage, source).await {
-        tracing::warn!(
-            source,
-            lineage = %lineage.lineage,
-            reason = %Code::RestoreFromIgnored,
-            "ignoring --restore-from: the backup store has a cluster that did not come from that source; to restore it, use an empty --snapshot-url and empty data directories"
-        );
+        let message =
+            format!("ignoring --restore-from: the backup store has a cluster that did not come from {source}");
+        degraded.set(Code::RestoreFromIgnored, [message]);
     } else {
         tracing::info!(source, "--restore-from has no further effect, because the backup store has a lineage");
     }

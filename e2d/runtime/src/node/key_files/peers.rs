@@ -67,7 +67,7 @@ impl Certificates {
         config: &RunConfig,
         peers: impl IntoIterator<Item = SocketAddr>,
     ) -> Vec<String> {
-        let identity = self.peer.current();
+        let [_, identity] = &self.pairs;
         let sans = &identity.certificate().hosts;
         // etcd also accepts a source address that a DNS SAN resolves to, and any source if there is no SAN.
         let has_dns_name = sans.iter().any(|san| matches!(san, Host::Dns(_)) && !Host::loopback().contains(san));

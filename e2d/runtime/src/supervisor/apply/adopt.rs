@@ -5,9 +5,11 @@
 
 use super::Executor;
 use crate::code::Code;
+use crate::config::KeyPair;
 use crate::supervisor::convert;
+use camino::Utf8Path;
 use e2d_etcd::child::Child;
-use e2d_etcd::launch::{Gate, Start};
+use e2d_etcd::launch::{Gate, Start, Tls};
 use e2d_support::error::chain;
 
 impl Executor {
@@ -36,7 +38,16 @@ impl Executor {
         let listens = child.flag("listen-client-urls")?.contains("http");
         let gate = if listens { Gate::Open } else { Gate::Gated };
         let wanted = convert::configured(&self.context, name, gate, child.ran_initial_corrupt_check(), Start::Resume);
-        let wanted = wanted.map_err(|error| chain(&error));
+        let mut wanted = wanted.map_err(|error| chain(&error));
+
+        // An earlier release gave etcd the configured TLS files, and not copies. That needs no restart.
+        if let (Ok(launch), Some(keys)) = (&mut wanted, self.context.config.network.security().keys())
+            && child.flag("cert-file") != launch.client_tls.as_ref().map(|tls| tls.certificate.to_string())
+        {
+            launch.client_tls = Some(configured_files(&keys.server, &keys.ca_cert));
+            launch.peer_tls = Some(configured_files(&keys.peer, &keys.ca_cert));
+        }
+
         let flags = match wanted.and_then(|launch| launch.args(runs).map_err(|error| chain(&error))) {
             Ok(wanted) => child.changed_flags(&wanted),
             Err(error) => return Some(format!("etcd {runs} would not start with the current configuration: {error}")),
@@ -47,4 +58,9 @@ impl Executor {
         let all: Vec<String> = version.into_iter().chain(flags).collect();
         (!all.is_empty()).then(|| all.join("; "))
     }
+}
+
+fn configured_files(pair: &KeyPair, ca_cert: &Utf8Path) -> Tls {
+    let absolute = |path: &Utf8Path| camino::absolute_utf8(path).unwrap_or_else(|_| path.to_owned());
+    Tls { certificate: absolute(&pair.cert), key: absolute(&pair.key), authority: absolute(ca_cert) }
 }

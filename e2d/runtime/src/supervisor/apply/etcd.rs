@@ -2,6 +2,7 @@
 
 use super::Executor;
 use crate::code::Code;
+use crate::node::key_files::staged;
 use crate::status::full_disk::DISK_FULL;
 use crate::supervisor::convert;
 use crate::supervisor::event::Outcome;
@@ -10,6 +11,7 @@ use e2d_core::base::time::Moment;
 use e2d_core::decision::action::{Launch, StopReason};
 use e2d_core::observe::{Gate, World};
 use e2d_core::operator;
+use e2d_core::protocol::trust;
 use e2d_etcd::child::{self, PortGate};
 use e2d_etcd::client::{AlarmKind, CallError};
 use e2d_etcd::version::{EtcdVersion, Minor};
@@ -32,7 +34,7 @@ impl Executor {
     ///
     /// A gated etcd must not serve clients yet. If possible, e2d blocks the client ports itself, so that it can open
     /// them later without a restart. Otherwise etcd starts without them.
-    pub(super) async fn start(self: &Arc<Self>, launch: &Launch) -> Outcome {
+    pub(super) async fn start(self: &Arc<Self>, launch: &Launch, world: &World) -> Outcome {
         if let Err(why) = self.check_space_for_first_start() {
             return Outcome::Failed(why);
         }
@@ -46,6 +48,10 @@ impl Executor {
             Ok(flags) => flags,
             Err(error) => return Outcome::Failed(chain(&error)),
         };
+
+        if let Err(error) = self.write_tls_files(world).await {
+            return Outcome::Failed(error.to_string());
+        }
 
         let mut port_gate = None;
         if launch.gate == Gate::Gated {
@@ -67,6 +73,15 @@ impl Executor {
             }
             Err(error) => Outcome::Failed(chain(&error)),
         }
+    }
+
+    async fn write_tls_files(&self, world: &World) -> io::Result<()> {
+        let (context, choice) = (self.context.clone(), trust::choose_for_start(world));
+        let write = move || match &context.certificates {
+            Some(certificates) => certificates.prepare_start(&choice),
+            None => e2d_support::durable::remove_tree(&context.state_dir.join(staged::DIRECTORY)),
+        };
+        tokio::task::spawn_blocking(write).await?
     }
 
     /// Without space for its WAL, etcd would leave only a database, which looks like damaged data.

@@ -2,7 +2,7 @@
 
 use super::Reconciler;
 use crate::code::Code;
-use crate::node::key_files::Certificates;
+use crate::node::key_files::CertificatesInUse;
 use crate::status::metrics::{PublishedState, Stats};
 use crate::status::proof::Proof;
 use crate::status::{full_disk, live};
@@ -159,7 +159,7 @@ impl Reconciler {
         let mut messages = Vec::new();
         if is_failing {
             let peers = world.live_peers().map(|(_, peer)| peer.addr);
-            messages = certificates.missing_source_addresses(&self.context.config, peers);
+            messages = certificates.configured().missing_source_addresses(&self.context.config, peers);
         }
         messages.extend(certificates.rejections());
         messages
@@ -193,6 +193,7 @@ impl Reconciler {
             advice.extend(context.restore_unavailable.clone());
         }
         advice.extend(context.degraded.messages(Code::LifecycleRuleDangerous));
+        advice.extend(self.ca_change.advice());
         advice.extend(self.gossip.pool_advice());
         advice.extend(self.unreadable_gossip(report));
         // An unreadable replica blocks a bootstrap, so this error matters only until a cluster exists.
@@ -221,7 +222,7 @@ impl Reconciler {
             store_url: context.store.as_ref().map(|store| store.describe()),
             replica: context.replica.as_ref().map(|replica| replica.status()),
             degraded: context.degraded.conditions(),
-            certificates: context.certificates.as_ref().map(Certificates::expiries).unwrap_or_default(),
+            certificates: context.certificates.as_ref().map(CertificatesInUse::expiries).unwrap_or_default(),
             advice,
             blocked,
             waits: &self.steps.waits,

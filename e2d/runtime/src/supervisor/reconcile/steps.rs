@@ -11,8 +11,12 @@ use e2d_core::observe::Process;
 use e2d_core::state::branches::Origin;
 use std::mem::discriminant;
 
-/// The name of these steps in the decision log.
-const DECISION: &str = "branch";
+/// The name in the decision log of the steps that keep the branch record, and of their waits.
+const BRANCH: &str = "branch";
+
+fn decision(step: &Step) -> &'static str {
+    if *step == Step::StopForCa { "trust" } else { BRANCH }
+}
 
 #[derive(Default)]
 pub(super) struct Steps {
@@ -36,12 +40,12 @@ impl Reconciler {
         // A failed step has its own entry.
         for wait in waits.iter().filter(is_new).filter(|wait| !matches!(wait, Wait::Backoff { .. })) {
             let code = wait.code();
-            tracing::info!(waits = format!("{DECISION}: {wait}"), reason = %code, "waiting");
-            self.record(DECISION, wait.to_string(), "waits".to_owned(), Some(code));
+            tracing::info!(waits = format!("{BRANCH}: {wait}"), reason = %code, "waiting");
+            self.record(BRANCH, wait.to_string(), "waits".to_owned(), Some(code));
         }
 
         let Some(step) = step.filter(|_| !self.steps.is_busy && !self.service.reexec) else { return };
-        tracing::info!(decision = DECISION, act = %step, "starting action");
+        tracing::info!(decision = decision(&step), act = %step, "starting action");
         self.steps.is_busy = true;
 
         let (executor, world) = (self.executor.clone(), self.world.clone());
@@ -57,6 +61,7 @@ impl Reconciler {
 
         let is_same_etcd = matches!(self.world.etcd.process, Process::Running { since, .. } if since <= started_at);
         match (step, outcome) {
+            (Step::StopForCa, _) => {}
             (_, Ok(StepOutcome::Compared(comparison))) if is_same_etcd => {
                 self.world.on_backups_compared(comparison, started_at);
             }
@@ -91,7 +96,7 @@ impl Reconciler {
         let topic = is_routine.then_some(Topic::RoutineAction);
         let reason = error.map(|_| e2d_agent::Code::BackupPending.to_string());
         let message = error.map_or("done", String::as_str).to_owned();
-        self.record_with_topic(topic, DECISION, step.to_string(), message, reason);
+        self.record_with_topic(topic, decision(step), step.to_string(), message, reason);
     }
 }
 

@@ -3,7 +3,7 @@
 use super::release::{Release, TIMEOUT};
 use anyhow::{Context, Result, ensure};
 use camino::Utf8PathBuf;
-use e2d_etcd::client::{Client, MemberAddress, TlsSettings};
+use e2d_etcd::client::{Client, Credentials, MemberAddress, TlsSettings};
 use e2d_pki::tls::{self, LiveIdentity};
 use e2d_pki::{Identity, IdentityFiles};
 use e2d_testkit::{Ack, Pace, WriteHistory, Writer, check_no_loss, lost_writes, wait_for, write_key};
@@ -34,13 +34,22 @@ pub(super) fn save_client_files(release: &Release<'_>) -> Result<Utf8PathBuf> {
 
 pub(super) struct Load<'a> {
     release: Release<'a>,
+    identity: Arc<LiveIdentity>,
     writer: Writer,
 }
 
 impl<'a> Load<'a> {
     /// Starts writing to the Service or a Pod at this address.
     pub(super) fn start(release: &Release<'a>, address: &str) -> Result<Self> {
-        let settings = tls_settings(release)?;
+        Self::start_with_password(release, address, None)
+    }
+
+    /// Like [`Self::start`], for a release that may come to require this root password.
+    pub(super) fn start_with_password(release: &Release<'a>, address: &str, password: Option<&str>) -> Result<Self> {
+        let identity = LiveIdentity::new(client_identity(release)?);
+        let config = Arc::new(tls::client_config(&identity, Arc::new(DefaultTimeProvider))?);
+        let settings = TlsSettings { name: "etcd".try_into()?, config: tokio::sync::watch::channel(config).1 };
+        let root = password.map(|password| Credentials { user: "root".into(), password: password.into() });
         let address = MemberAddress::Tcp(format!("{address}:2379"));
 
         let namespace = Some(release.cluster.client_namespace());
@@ -50,14 +59,20 @@ impl<'a> Load<'a> {
             Ok(async move |number: u64| {
                 let client = match working.take() {
                     Some(client) => client,
-                    None => Client::new(address.clone(), Some(settings.clone()), None).await?,
+                    None => connect(&address, &settings, root.as_ref()).await?,
                 };
                 let answer = client.raw().put(write_key(PREFIX, number), "value", None).await?;
                 working.set(Some(client));
                 Ok(answer.header().context("the answer has no header")?.revision())
             })
         })?;
-        Ok(Self { release: *release, writer })
+        Ok(Self { release: *release, identity, writer })
+    }
+
+    /// Uses the present Secret for new connections.
+    pub(super) fn reload_secret(&self) -> Result<()> {
+        self.identity.replace(client_identity(&self.release)?);
+        Ok(())
     }
 
     pub(super) fn history(&self) -> &WriteHistory {
@@ -94,19 +109,27 @@ impl<'a> Load<'a> {
     }
 
     fn stored_keys(&self) -> Result<String> {
-        self.release.exec(0, &format!("etcdctl get --prefix --keys-only {PREFIX}"))
+        let log_in = "[ ! -e /etc/e2d/auth/password ] || export ETCDCTL_USER=root:$(cat /etc/e2d/auth/password)";
+        self.release.exec(0, &format!("sh -c '{log_in}; etcdctl get --prefix --keys-only {PREFIX}'"))
     }
 }
 
-fn tls_settings(release: &Release<'_>) -> Result<TlsSettings> {
+/// etcd refuses a login while authentication is off.
+async fn connect(address: &MemberAddress, tls: &TlsSettings, root: Option<&Credentials>) -> Result<Client> {
+    if root.is_some()
+        && let Ok(client) = Client::new(address.clone(), Some(tls.clone()), root).await
+    {
+        return Ok(client);
+    }
+    Ok(Client::new(address.clone(), Some(tls.clone()), None).await?)
+}
+
+fn client_identity(release: &Release<'_>) -> Result<Identity> {
     let directory = save_client_files(release)?;
     let files = IdentityFiles {
         certificate: directory.join("tls.crt"),
         key: directory.join("tls.key"),
         authorities: vec![directory.join("ca.crt")],
     };
-
-    let identity = LiveIdentity::new(Identity::load(&files, jiff::Timestamp::now())?);
-    let config = tls::client_config(&identity, Arc::new(DefaultTimeProvider))?;
-    Ok(TlsSettings { name: "etcd".try_into()?, config: tokio::sync::watch::channel(Arc::new(config)).1 })
+    Ok(Identity::load(&files, jiff::Timestamp::now())?)
 }

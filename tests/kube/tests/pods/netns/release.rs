@@ -15,6 +15,14 @@ pub(super) const WORKERS: [&str; 2] = ["n2", "n3"];
 /// A volume is never reused, so this limits the claims of a test.
 const VOLUMES_PER_WORKER: usize = 12;
 
+/// Stops a worker's kubelet, so that no member restarts, and then kills the members.
+pub(super) const KILL_MEMBERS: &str = r#"[ -d /volumes ] || exit 0
+    systemctl stop kubelet
+    for id in $(ctr -n k8s.io containers list -q 'labels."io.kubernetes.container.name"==e2d'); do
+        ctr -n k8s.io tasks kill --all --signal KILL $id &
+    done
+    wait"#;
+
 pub(super) fn start_cluster() -> Result<Cluster> {
     let cluster = Cluster::start_with_workers()?;
 
@@ -120,6 +128,12 @@ impl<'a> Release<'a> {
 
     pub(super) fn upgrade(&self, flags: &str) -> Result<String> {
         self.run(&format!("helm upgrade etcd deploy/helm/e2d --reuse-values {flags}"))
+    }
+
+    /// Returns the commands in the message with which Helm refuses an upgrade.
+    pub(super) fn refusal(&self, flags: &str) -> Result<Vec<String>> {
+        let message = format!("{:#}", self.upgrade(flags).err().context("the upgrade was accepted")?);
+        Ok(message.lines().filter(|line| line.starts_with("  kubectl")).map(str::to_owned).collect())
     }
 
     pub(super) fn exec(&self, ordinal: usize, command: &str) -> Result<String> {

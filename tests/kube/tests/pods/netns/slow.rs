@@ -6,3 +6,4 @@ mod day_two;
 mod healing;
 mod takeover;
 mod tutorial;
+mod walk;

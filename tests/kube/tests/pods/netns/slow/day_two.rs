@@ -49,14 +49,8 @@ fn check_pod(release: &Release<'_>) -> Result<()> {
     Ok(())
 }
 
-/// Returns the commands in the message with which Helm refuses an upgrade.
-fn refusal(release: &Release<'_>, flags: &str) -> Result<Vec<String>> {
-    let message = format!("{:#}", release.upgrade(flags).err().context("the upgrade was accepted")?);
-    Ok(message.lines().filter(|line| line.starts_with("  kubectl")).map(str::to_owned).collect())
-}
-
 fn grow(release: &Release<'_>) -> Result<()> {
-    let commands = refusal(release, "--set replicas=3")?;
+    let commands = release.refusal("--set replicas=3")?;
     let [unlock, resize] = &commands[..] else { bail!("expected two commands: {commands:?}") };
 
     release.run(unlock)?;
@@ -77,7 +71,7 @@ fn shrink(release: &Release<'_>) -> Result<()> {
 
     // The member that must stay is not the leader.
     release.exec(2, "e2d take-over")?;
-    release.run(&refusal(release, "--set replicas=1")?.join("\n"))?;
+    release.run(&release.refusal("--set replicas=1")?.join("\n"))?;
     release.upgrade("--set replicas=1")?;
 
     release.run("kubectl rollout status statefulset/etcd")?;

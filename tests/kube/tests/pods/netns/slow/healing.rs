@@ -2,18 +2,10 @@
 
 use crate::netns::load::{Load, SERVICE_FLAGS, SERVICE_IP};
 use crate::netns::patroni::Patroni;
-use crate::netns::release::{MEMBER_PODS, Release, TIMEOUT, start_cluster};
+use crate::netns::release::{KILL_MEMBERS, MEMBER_PODS, Release, TIMEOUT, start_cluster};
 use anyhow::{Context, Result, ensure};
 use e2d_testkit::{Parts, step};
 use std::time::{Duration, Instant};
-
-/// Stops a worker's kubelet, so that no member restarts, and then kills the members.
-const KILL_MEMBERS: &str = r#"[ -d /volumes ] || exit 0
-    systemctl stop kubelet
-    for id in $(ctr -n k8s.io containers list -q 'labels."io.kubernetes.container.name"==e2d'); do
-        ctr -n k8s.io tasks kill --all --signal KILL $id &
-    done
-    wait"#;
 
 const CLAIM_UIDS: &str = "kubectl get pvc --output jsonpath={.items[*].metadata.uid}";
 const KEYS: &str = "kubectl get secret etcd-gossip etcd-ca --output jsonpath={.items[*].data}";
