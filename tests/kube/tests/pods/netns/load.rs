@@ -109,8 +109,10 @@ impl<'a> Load<'a> {
     }
 
     fn stored_keys(&self) -> Result<String> {
+        // A login hashes the password, which takes seconds on a machine that five members share.
+        let timeouts = "--dial-timeout 20s --command-timeout 20s";
         let log_in = "[ ! -e /etc/e2d/auth/password ] || export ETCDCTL_USER=root:$(cat /etc/e2d/auth/password)";
-        self.release.exec(0, &format!("sh -c '{log_in}; etcdctl get --prefix --keys-only {PREFIX}'"))
+        self.release.exec(0, &format!("sh -c '{log_in}; etcdctl {timeouts} get --prefix --keys-only {PREFIX}'"))
     }
 }
 

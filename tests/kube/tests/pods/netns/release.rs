@@ -12,6 +12,8 @@ pub(super) const GUIDE: &str = include_str!("../../../../../docs/e2d/chart.md");
 pub(super) const TIMEOUT: Duration = Duration::from_mins(4);
 pub(super) const MEMBER_PODS: &str = "pods --selector app.kubernetes.io/component=member";
 pub(super) const WORKERS: [&str; 2] = ["n2", "n3"];
+/// A secret access key in base64.
+pub(super) const WRONG_KEY: &str = "d3Jvbmc=";
 /// A volume is never reused, so this limits the claims of a test.
 const VOLUMES_PER_WORKER: usize = 12;
 
@@ -134,6 +136,15 @@ impl<'a> Release<'a> {
     pub(super) fn refusal(&self, flags: &str) -> Result<Vec<String>> {
         let message = format!("{:#}", self.upgrade(flags).err().context("the upgrade was accepted")?);
         Ok(message.lines().filter(|line| line.starts_with("  kubectl")).map(str::to_owned).collect())
+    }
+
+    /// Replaces the store's secret access key, and returns the previous one. Both are in base64.
+    pub(super) fn swap_secret_key(&self, key: &str) -> Result<String> {
+        let patch = json!({"data": {"AWS_SECRET_ACCESS_KEY": key}});
+        self.run(&format!(
+            "kubectl get secret store --output jsonpath={{.data.AWS_SECRET_ACCESS_KEY}}
+            kubectl patch secret store --patch '{patch}' >/dev/null"
+        ))
     }
 
     pub(super) fn exec(&self, ordinal: usize, command: &str) -> Result<String> {

@@ -1,6 +1,6 @@
 //! A first install that goes wrong in several ways, and starts from a snapshot file.
 
-use crate::netns::release::{GUIDE, Release, TIMEOUT, block, start_cluster};
+use crate::netns::release::{GUIDE, Release, TIMEOUT, WRONG_KEY, block, start_cluster};
 use anyhow::{Context, Result, ensure};
 use e2d_testkit::{repository_path, step, wait_for, wait_for_text};
 
@@ -13,11 +13,13 @@ fn a_wrong_install_is_corrected_and_starts_from_a_file() -> Result<()> {
     let release = Release::prepare(&cluster, "shop")?;
     fs_err::copy(repository_path(SNAPSHOT), cluster.nodes[0].file("/root/old.db"))?;
 
+    let correct_key = release.swap_secret_key(WRONG_KEY)?;
     release
         .install("--set restoreFrom=upload,dnsCacheSeconds=1,clusterDomain=wrong.example,snapshotUrl=s3://wrong/")?;
 
     step("domain", || correct_the_domain(&release))?;
     step("store", || correct_the_store(&release))?;
+    step("secret", || correct_the_secret(&release, &correct_key))?;
     step("upload", || upload(&release))?;
     step("credentials", || renew_credentials(&release))?;
     step("refusals", || check_refusals(&release))?;
@@ -42,17 +44,32 @@ fn correct_the_domain(release: &Release<'_>) -> Result<()> {
     release.upgrade(correction).map(drop)
 }
 
-/// The rolling update replaces only the last Pod, which cannot become ready alone.
+/// Before Kubernetes 1.37, the rolling update replaces only the last Pod, which cannot become ready alone.
 fn correct_the_store(release: &Release<'_>) -> Result<()> {
     wait_for_status(release, "s3://wrong/")?;
-    let first_pod = release.pod_fields(".metadata.uid")?.remove(0);
 
     release.upgrade("--set snapshotUrl=$STORE")?;
 
     wait_for(TIMEOUT, "every member to have the store", || {
         (0..3).try_for_each(|ordinal| release.exec(ordinal, "sh -c '[ $E2D_SNAPSHOT_URL != s3://wrong/ ]'").map(drop))
+    })
+}
+
+fn correct_the_secret(release: &Release<'_>, correct_key: &str) -> Result<()> {
+    wait_for_status(release, "SignatureDoesNotMatch")?;
+    let pods = release.pod_fields(".metadata.uid")?;
+
+    release.swap_secret_key(correct_key)?;
+
+    wait_for(TIMEOUT, "every member to read the store", || {
+        (0..3).try_for_each(|ordinal| {
+            let status = release.run(&format!("kubectl exec etcd-{ordinal} -- e2d status --output json || true"))?;
+            ensure!(status.contains("snapshot import /dev/stdin"), "{status}");
+            ensure!(!status.contains("SignatureDoesNotMatch"), "{status}");
+            Ok(())
+        })
     })?;
-    ensure!(release.pod_fields(".metadata.uid")?[0] == first_pod, "the first Pod was replaced");
+    ensure!(release.pod_fields(".metadata.uid")? == pods, "a Pod was replaced");
     Ok(())
 }
 

@@ -3,7 +3,7 @@
 //! After each step the cluster is healthy, and has every acknowledged write. `E2D_TEST_SEED` selects another walk.
 
 use crate::netns::load::{Load, SERVICE_FLAGS, SERVICE_IP};
-use crate::netns::release::{GUIDE, KILL_MEMBERS, Release, TIMEOUT, WORKERS, block, machine, start_cluster};
+use crate::netns::release::{GUIDE, KILL_MEMBERS, Release, TIMEOUT, WORKERS, WRONG_KEY, block, machine, start_cluster};
 use anyhow::{Context, Result, bail, ensure};
 use e2d_testkit::{step, wait_for, wait_for_text};
 use e2d_tests_kube::Random;
@@ -113,16 +113,9 @@ impl Walk<'_> {
     }
 
     fn correct_a_secret(&self) -> Result<()> {
-        let set_key = |base64: &str| {
-            self.release.run(&format!(
-                r#"kubectl patch secret store --patch '{{"data": {{"AWS_SECRET_ACCESS_KEY": "{base64}"}}}}'"#
-            ))
-        };
-        let correct = self.release.run("kubectl get secret store --output jsonpath={.data.AWS_SECRET_ACCESS_KEY}")?;
-
-        set_key("d3Jvbmc=")?;
+        let correct_key = self.release.swap_secret_key(WRONG_KEY)?;
         self.wait_for_status(0, "SignatureDoesNotMatch")?;
-        set_key(&correct).map(drop)
+        self.release.swap_secret_key(&correct_key).map(drop)
     }
 
     fn roll_back_a_missing_image(&self) -> Result<()> {
