@@ -183,7 +183,6 @@ mod benchmarks {
 
     /// Prints the longest write gap during a change with both CAs in the file, and in as long a time before it.
     #[test]
-    #[expect(clippy::print_stdout, reason = "the benchmark's result")]
     fn write_gap_during_a_change_of_ca() -> Result<()> {
         let (mut cluster, members) = start("ca_write_gap", 3, &[])?;
         cluster.start_writing()?;

@@ -54,8 +54,8 @@ impl Staged {
             let files = IdentityFiles { certificate, key, authorities: vec![authority] };
             Identity::load(&files, Timestamp::now()).ok().map(Arc::new)
         };
-        let [server, peer] = etcd_files(state_dir).map(read);
-        let copies = server.zip(peer).map(Pairs::from);
+        let [server_copy, peer_copy] = etcd_files(state_dir).map(read);
+        let copies = server_copy.zip(peer_copy).map(Pairs::from);
 
         let is_written = copies.is_some();
         let served = copies.unwrap_or_else(|| configured.clone());
