@@ -37,7 +37,7 @@ jobs:
     runs-on: ${{ vars.E2D_RUNNER || 'ubuntu-24.04' }}
     timeout-minutes: ${{ inputs.minutes }}
     container:
-      image: rust:1.95.0-bookworm
+      image: rust:1.100.1-bookworm
       # Tests create namespaces and mounts, expect orphans to be reaped, and give each machine a top-level cgroup.
       options: --privileged --init --cgroupns=host
       volumes:
@@ -71,9 +71,17 @@ jobs:
       - id: go
         uses: actions/setup-go@v6
         with:
-          go-version: "1.26"
+          go-version: "1.27"
           check-latest: true
           cache: false
+
+      - uses: actions/setup-python@v6
+        with:
+          python-version-file: .python-version
+
+      - uses: actions/setup-node@v6
+        with:
+          node-version: "26"
 
       - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476
         with:

@@ -12,6 +12,7 @@ mod glibc;
 mod golang;
 mod images;
 mod kubernetes;
+mod language;
 mod lock;
 mod machine;
 mod npm;

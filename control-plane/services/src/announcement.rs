@@ -28,7 +28,7 @@ impl Announcement {
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         // Strings, integers and booleans always serialize.
-        postcard::to_allocvec(&self.0).unwrap_or_default()
+        postcard::to_vec(&self.0).unwrap_or_default()
     }
 
     /// Returns `None` unless every name and port, and the number of services, is valid.

@@ -29,6 +29,13 @@ fn a_name_and_a_service_cidr_are_enough() {
     assert_eq!((cluster.api_port, file.endpoint(cluster)), (443, None));
 }
 
+#[test]
+fn a_quoted_number_is_accepted() {
+    let file = read(&format!("{MINIMAL}  api_port: \"6443\"\n")).unwrap();
+
+    assert_eq!(file.clusters[0].api_port, 6443);
+}
+
 /// Older API servers use a plain name as their issuer, and the tokens that they signed must stay valid.
 #[test]
 fn a_legacy_service_account_issuer_is_accepted() {

@@ -75,7 +75,7 @@ fn proxy(imds_endpoint: Option<String>) -> Option<Proxy> {
         tracing::warn!(reason = %Code::ProxyUrlInvalid, "ignoring HTTPS_PROXY: expected an http:// or https:// URL");
         return None;
     };
-    Some(Proxy { config: config.no_proxy(&exempt), matcher: Matcher::builder().https(url).no(exempt).build() })
+    Some(Proxy { config: config.no_proxy(&exempt), matcher: Matcher::builder().https(url).no(exempt).build_lossy() })
 }
 
 fn host(url: &str) -> Option<&str> {

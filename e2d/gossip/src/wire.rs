@@ -170,7 +170,7 @@ impl<'a> Message<'a> {
 
 fn with_kind(kind: u8, fields: &impl Serialize) -> Vec<u8> {
     // Serializing these types into a vector cannot fail.
-    postcard::to_extend(fields, vec![kind]).unwrap_or_default()
+    postcard::to_vec(&(kind, fields)).unwrap_or_default()
 }
 
 /// Decodes the known fields and ignores trailing bytes.

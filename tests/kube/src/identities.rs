@@ -29,7 +29,8 @@ pub fn serve(machine: &Machine) -> Result<()> {
     let leaf = Leaf::new("sts", Name::new(HOSTS[0]), Usage::Server).with_hosts(&hosts);
     let (certificate, key) = ca.issue_in_memory(&leaf, now)?;
     let certificate = CertificateDer::from_pem_slice(certificate.as_bytes())?;
-    let config = ServerConfig::builder()
+    let config = ServerConfig::builder_with_provider(Arc::new(rustls::crypto::aws_lc_rs::default_provider()))
+        .with_safe_default_protocol_versions()?
         .with_no_client_auth()
         .with_single_cert(vec![certificate], PrivateKeyDer::from_pem_slice(key.as_bytes())?)?;
     machine.write(CA, &ca.certificate_pem())?;

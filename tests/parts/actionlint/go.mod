@@ -1,6 +1,6 @@
 module e2d-parts/actionlint
 
-go 1.26.0
+go 1.27.0
 
 tool github.com/rhysd/actionlint/cmd/actionlint
 

@@ -1,6 +1,6 @@
 module e2d-parts/aws-load-balancer-controller
 
-go 1.26.5
+go 1.27.0
 
 tool sigs.k8s.io/aws-load-balancer-controller/v3
 

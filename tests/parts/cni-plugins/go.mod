@@ -1,6 +1,6 @@
 module e2d-parts/cni-plugins
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/alexflint/go-filemutex v1.3.0 // indirect

@@ -1,6 +1,6 @@
 module e2d-parts/containerd
 
-go 1.26.8
+go 1.27.0
 
 require (
 	cyphar.com/go-pathrs v0.2.1 // indirect

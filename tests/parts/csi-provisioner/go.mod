@@ -1,6 +1,6 @@
 module e2d-parts/csi-provisioner
 
-go 1.26.0
+go 1.27.0
 
 replace k8s.io/cli-runtime => k8s.io/cli-runtime v0.36.1
 

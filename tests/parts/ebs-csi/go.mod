@@ -1,6 +1,6 @@
 module e2d-parts/ebs-csi
 
-go 1.26.5
+go 1.27.0
 
 replace github.com/kubernetes-csi/csi-proxy/v2 => github.com/kubernetes-csi/csi-proxy/v2 v2.0.0-alpha.1
 

@@ -1,6 +1,6 @@
 module e2d-parts/etcd-3.7
 
-go 1.26.0
+go 1.27.0
 
 tool (
 	go.etcd.io/etcd/etcdctl/v3

@@ -1,6 +1,6 @@
 module e2d-parts/fake-gcs-server
 
-go 1.26.8
+go 1.27.0
 
 tool github.com/fsouza/fake-gcs-server
 

@@ -1,6 +1,6 @@
 module e2d-parts/helm
 
-go 1.26.0
+go 1.27.0
 
 tool helm.sh/helm/v3/cmd/helm
 

@@ -1,6 +1,6 @@
 module e2d-parts/kube-network-policies
 
-go 1.26.0
+go 1.27.0
 
 tool sigs.k8s.io/kube-network-policies/cmd/kube-network-policies/standard
 

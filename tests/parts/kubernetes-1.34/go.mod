@@ -1,6 +1,6 @@
 module e2d-parts/kubernetes-1.34
 
-go 1.26.0
+go 1.27.0
 
 replace (
 	k8s.io/api => k8s.io/api v0.34.4

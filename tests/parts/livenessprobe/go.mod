@@ -1,6 +1,6 @@
 module e2d-parts/livenessprobe
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/beorn7/perks v1.0.1 // indirect

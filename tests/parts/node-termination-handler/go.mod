@@ -1,6 +1,6 @@
 module e2d-parts/node-termination-handler
 
-go 1.26.0
+go 1.27.0
 
 require (
 	github.com/Azure/go-ansiterm v0.0.0-20210617225240-d185dfc1b5a1 // indirect

@@ -1,6 +1,6 @@
 module e2d-parts/pod-identity-webhook
 
-go 1.26.3
+go 1.27.0
 
 tool github.com/aws/amazon-eks-pod-identity-webhook
 

@@ -1,6 +1,6 @@
 module e2d-parts/runc
 
-go 1.26.0
+go 1.27.0
 
 require (
 	cyphar.com/go-pathrs v0.2.6 // indirect

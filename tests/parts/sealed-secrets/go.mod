@@ -1,6 +1,6 @@
 module e2d-parts/sealed-secrets
 
-go 1.26.8
+go 1.27.0
 
 require (
 	dario.cat/mergo v1.0.1 // indirect

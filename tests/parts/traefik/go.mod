@@ -1,6 +1,6 @@
 module e2d-parts/traefik
 
-go 1.26.0
+go 1.27.0
 
 tool github.com/traefik/traefik/v3/cmd/traefik
 

@@ -1,6 +1,6 @@
 module e2d-parts/versitygw
 
-go 1.26.8
+go 1.27.0
 
 tool github.com/versity/versitygw/cmd/versitygw
 

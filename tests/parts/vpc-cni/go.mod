@@ -1,6 +1,6 @@
 module e2d-parts/vpc-cni
 
-go 1.26.4
+go 1.27.0
 
 replace gopkg.in/yaml.v3 v3.0.0-20200615113413-eeeca48fe776 => gopkg.in/yaml.v3 v3.0.1
 

@@ -12,7 +12,7 @@ use std::os::unix::fs::PermissionsExt as _;
 use std::process::Command;
 
 /// The version of rustdoc's unstable JSON format that this module reads.
-const FORMAT_VERSION: u64 = 57;
+const FORMAT_VERSION: u64 = 61;
 pub(crate) const FLAGS: &str = "-Z unstable-options --output-format json --document-hidden-items";
 
 /// Only rustdoc gets `RUSTC_BOOTSTRAP`, because build scripts rerun when it changes.

@@ -11,10 +11,10 @@ use std::process::Command;
 /// Files that are older than these checks.
 const EXEMPT: [&str; 2] = ["tests/cloud/src/vpc/verify_token.py", "tests/testkit/src/s3/moto_server.py"];
 
-/// Python 3.11 is the version in Debian 12.
-const RUFF_FLAGS: [&str; 5] = ["--quiet", "--isolated", "--no-cache", "--line-length=120", "--target-version=py311"];
+/// The target version is the one in `.python-version`.
+const RUFF_FLAGS: [&str; 5] = ["--quiet", "--isolated", "--no-cache", "--line-length=120", "--target-version=py315"];
 const MYPY_FLAGS: [&str; 5] =
-    ["--strict", "--no-error-summary", "--config-file=", "--cache-dir=/dev/null", "--python-version=3.11"];
+    ["--strict", "--no-error-summary", "--config-file=", "--cache-dir=/dev/null", "--python-version=3.15"];
 
 pub(super) fn ruff(workspace: &Workspace, tree: &Tree) -> Result<Vec<Finding>> {
     // Without paths, ruff would check the whole directory.

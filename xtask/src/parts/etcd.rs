@@ -29,9 +29,7 @@ pub(super) fn install_packaged(workspace: &Workspace, version: EtcdVersion) -> R
         debian::unpack(&["etcd-server", "etcd-client"], unpacked)?;
         let found = parse_version(&read(Command::new(unpacked.join("usr/bin/etcd")).arg("--version"))?);
         if !found.starts_with("3.4.") {
-            bail!(
-                "this system packages etcd {found}; etcd 3.4 requires Debian 12, and newer versions require Go 1.21 or newer"
-            );
+            bail!("this system packages etcd {found}; etcd 3.4 requires Debian 12, and newer versions require Go");
         }
         for binary in ["etcd", "etcdctl"] {
             fs_err::rename(unpacked.join("usr/bin").join(binary), dir.join(binary))?;

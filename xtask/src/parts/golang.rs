@@ -3,12 +3,13 @@
 //! Versions are pinned by `go.mod` and `go.sum` under `tests/parts`. A stamp file records all build inputs, so
 //! unchanged parts are not rebuilt. Binaries are replaced by rename, which leaves running processes intact.
 
+use super::language::GO;
 use super::lock::Lock;
 use crate::arch::Arch;
 use crate::out;
-use crate::program::{find, read, run};
+use crate::program::{find, run};
 use crate::workspace::Workspace;
-use anyhow::{Result, bail};
+use anyhow::Result;
 use camino::{Utf8Path, Utf8PathBuf};
 use std::process::Command;
 
@@ -38,8 +39,6 @@ const LINKER_FLAGS: &str = "-s -w";
 const GC_PERCENT: &str = "400";
 /// The file that records the inputs of a directory's last completed build.
 const STAMP: &str = ".made-from";
-/// The first Go version that downloads the newer toolchain that a `go.mod` requires.
-const MIN_GO_VERSION: (u32, u32) = (1, 21);
 
 /// Whether Go is installed.
 pub(crate) fn has_go() -> bool {
@@ -89,7 +88,7 @@ pub(super) fn build_with_env(
 ) -> Result<Utf8PathBuf> {
     let ldflags = format!("{LINKER_FLAGS} {ldflags}");
     let ldflags = ldflags.trim();
-    let inputs = build_inputs(&go_version(source)?, ldflags, source)?;
+    let inputs = build_inputs(&GO.version_in(source)?, ldflags, source)?;
     let _lock = Lock::acquire(&dir)?;
     build_if_stale(&dir, &inputs, || {
         out::note(&format!("building {} (the first build takes minutes)", dir.file_name().unwrap_or_default()));
@@ -111,29 +110,6 @@ pub(super) fn build_with_env(
 fn build_flags(source: &Utf8Path) -> &'static [&'static str] {
     let module = source.file_name().unwrap_or_default();
     if UNOPTIMIZED_MODULES.contains(&module) { UNOPTIMIZED } else { OPTIMIZED }
-}
-
-/// Returns the Go version that builds the module in `source`. Fails if Go is missing or too old.
-fn go_version(source: &Utf8Path) -> Result<String> {
-    let hint = "install Go 1.21 or newer (https://go.dev/dl/); to run or test without it, use etcd 3.4";
-    if !has_go() {
-        bail!("Go is missing: {hint}");
-    }
-    // Check outside the module first, because an old Go cannot parse a new `go.mod`.
-    let installed = read(Command::new("go").args(["env", "GOVERSION"]).current_dir("/"))?;
-    if !is_new_enough(installed.trim()) {
-        bail!("{} is too old: {hint}", installed.trim());
-    }
-    Ok(read(Command::new("go").args(["env", "GOVERSION"]).current_dir(source))?.trim().to_owned())
-}
-
-fn is_new_enough(version: &str) -> bool {
-    let mut numbers = version.trim_start_matches("go").split('.').map(|part| part.parse::<u32>().ok());
-    let (Some(Some(major)), Some(Some(minor))) = (numbers.next(), numbers.next()) else {
-        // Assume that a `devel …` build is new enough.
-        return version.starts_with("devel");
-    };
-    (major, minor) >= MIN_GO_VERSION
 }
 
 fn build_inputs(go: &str, ldflags: &str, source: &Utf8Path) -> Result<String> {
@@ -159,6 +135,7 @@ pub(super) fn build_if_stale(dir: &Utf8Path, inputs: &str, make: impl FnOnce() -
 #[cfg(test)]
 mod tests {
     use super::*;
+    use anyhow::bail;
 
     #[test]
     fn an_interrupted_build_runs_again() {
@@ -175,15 +152,6 @@ mod tests {
         build_if_stale(dir, "other", || bail!("broken off")).unwrap_err();
         build_if_stale(dir, "one", make).unwrap();
         assert_eq!(times.get(), 2);
-    }
-
-    #[test]
-    fn an_old_go_is_refused() {
-        for (version, enough) in
-            [("go1.26.8", true), ("go1.21", true), ("go1.19.8", false), ("devel go1.27-abc", true), ("", false)]
-        {
-            assert_eq!(is_new_enough(version), enough, "{version}");
-        }
     }
 
     #[test]

@@ -1,8 +1,9 @@
 //! Installs Node.js packages, pinned by `package-lock.json` under `tests/parts`.
 
+use super::Installed;
 use super::golang::build_if_stale;
+use super::language::NODE;
 use super::lock::Lock;
-use super::{Installed, debian};
 use crate::program::run;
 use crate::workspace::Workspace;
 use anyhow::Result;
@@ -11,7 +12,7 @@ use std::process::Command;
 
 /// Installs `package` and the wrapper script `name`, unless both are up to date.
 pub(super) fn install(workspace: &Workspace, name: &str, package: &str, usage: &'static str) -> Result<Installed> {
-    debian::install("npm", || true, &["nodejs", "npm"])?;
+    NODE.version_in(&workspace.root)?;
     let (source, directory) = (workspace.root.join("tests/parts").join(name), workspace.parts().join(name));
     let pins = fs_err::read_to_string(source.join("package-lock.json"))?;
     let _lock = Lock::acquire(&directory)?;

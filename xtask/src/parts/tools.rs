@@ -24,7 +24,7 @@ pub(super) struct Tool {
 /// Runs the tests.
 pub(super) const NEXTEST: Tool = Tool {
     name: "cargo-nextest",
-    version: "0.9.151",
+    version: "0.9.155",
     prebuilt: Some("0.9.132"),
     arguments: &["--no-default-features", "--features", "default-no-update"],
     usage: "cargo xtask test",
@@ -32,12 +32,12 @@ pub(super) const NEXTEST: Tool = Tool {
 
 /// Renders the manual.
 pub(super) const MDBOOK: Tool =
-    Tool { name: "mdbook", version: "0.5.2", prebuilt: Some("0.5.2"), arguments: &[], usage: "cargo xtask book" };
+    Tool { name: "mdbook", version: "0.5.4", prebuilt: Some("0.5.2"), arguments: &[], usage: "cargo xtask book" };
 
 /// Adds Mermaid to the manual's site.
 pub(super) const MDBOOK_MERMAID: Tool = Tool {
     name: "mdbook-mermaid",
-    version: "0.17.0",
+    version: "0.17.1",
     prebuilt: Some("0.17.0"),
     arguments: &[],
     usage: "cargo xtask book",
@@ -45,7 +45,7 @@ pub(super) const MDBOOK_MERMAID: Tool = Tool {
 
 /// Checks the links of the manual's site.
 pub(super) const LYCHEE: Tool =
-    Tool { name: "lychee", version: "0.23.0", prebuilt: Some("0.23.0"), arguments: &[], usage: "cargo xtask book" };
+    Tool { name: "lychee", version: "0.25.1", prebuilt: Some("0.23.0"), arguments: &[], usage: "cargo xtask book" };
 
 /// Checks the dependencies' licenses, sources and bans.
 pub(super) const DENY: Tool = Tool {

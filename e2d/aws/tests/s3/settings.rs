@@ -89,7 +89,10 @@ fn check_ca_bundle(is_ca: rcgen::IsCa) -> Result<()> {
     let certificate = parameters.self_signed(&pair)?;
 
     let key = rustls::pki_types::PrivateKeyDer::Pkcs8(pair.serialize_der().into());
-    let tls = ServerConfig::builder().with_no_client_auth().with_single_cert(vec![certificate.der().clone()], key)?;
+    let tls = ServerConfig::builder_with_provider(Arc::new(rustls::crypto::aws_lc_rs::default_provider()))
+        .with_safe_default_protocol_versions()?
+        .with_no_client_auth()
+        .with_single_cert(vec![certificate.der().clone()], key)?;
     let recorder = Recorder::start(Some(Arc::new(tls)))?;
     recorder.write("ca.pem", &certificate.pem())?;
     recorder.write("damaged.pem", "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n")?;

@@ -69,7 +69,7 @@ fn parse_wrapping(wrapping: &str) -> Option<(Params, [u8; 16])> {
     let (log_n, r, p) = (parts.next()?.parse().ok()?, parts.next()?.parse().ok()?, parts.next()?.parse().ok()?);
     let salt = u128::from_str_radix(parts.next().filter(|salt| salt.len() == 32)?, 16).ok()?;
     let is_sensible = log_n <= MAX_LOG_N && r == COST.1 && p == COST.2 && parts.next().is_none();
-    let params = is_sensible.then(|| Params::new(log_n, r, p, super::KEY_BYTES).ok())??;
+    let params = is_sensible.then(|| Params::new(log_n, r, p).ok())??;
     Some((params, salt.to_be_bytes()))
 }
 

@@ -159,7 +159,7 @@ impl Search<'_> {
         let mut archive = ZipArchive::new(spool.file()).map_err(failed)?;
         for index in 0..archive.len() {
             let mut entry = archive.by_index(index).map_err(failed)?;
-            let name = entry.name().to_owned();
+            let name = String::from_utf8_lossy(entry.name_raw()).into_owned();
             self.layer(&mut entry, &name, depth + 1)?;
             io::copy(&mut entry, &mut io::sink()).map_err(BackupImportError::Packed)?;
         }

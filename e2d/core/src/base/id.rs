@@ -233,7 +233,7 @@ mod tests {
         let id = LineageId(0x00ab_0000_0000_0000_0000_0000_0000_0001);
         assert_eq!(serde_json::to_string(&id).unwrap(), "\"00ab0000000000000000000000000001\"");
         assert_eq!(serde_json::from_str::<LineageId>(&serde_json::to_string(&id).unwrap()).unwrap(), id);
-        let wire = postcard::to_allocvec(&NodeId(7)).unwrap();
+        let wire = postcard::to_vec(&NodeId(7)).unwrap();
         assert_eq!((wire.len(), postcard::from_bytes::<NodeId>(&wire).unwrap()), (1, NodeId(7)));
         let digest = Digest::of(b"");
         assert!(digest.to_string().starts_with("e3b0c44298fc1c14"));

@@ -82,7 +82,7 @@ impl NodeDetails {
     /// Encodes a node's whole state for gossip.
     #[must_use]
     pub fn encode_with(&self, state: &NodeState) -> Vec<u8> {
-        postcard::to_extend(self, state.encode()).unwrap_or_default()
+        [state.encode(), postcard::to_vec(self).unwrap_or_default()].concat()
     }
 
     /// Decodes the details of a payload that [`NodeState::decode`] has accepted. Returns the defaults if it has none.

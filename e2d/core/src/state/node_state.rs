@@ -243,7 +243,7 @@ impl NodeState {
     /// Encodes the state for gossip.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
-        postcard::to_extend(self, vec![VERSION]).unwrap_or_default()
+        postcard::to_vec(&(VERSION, self)).unwrap_or_default()
     }
 
     /// Decodes a gossiped state. Fields appended by a newer e2d are ignored here, and gossip relays them unchanged.

@@ -113,11 +113,11 @@ proptest! {
         let (mut a, mut b) = pair();
         let (me, other) = (a.me, b.me);
         let header = foca::Header { src: other, src_incarnation: 0, dst: me, message: swim_message(kind, me, other) };
-        let mut packet = postcard::to_allocvec(&header).unwrap();
+        let mut packet = postcard::to_vec(&header).unwrap();
         packet.extend(members.to_be_bytes());
         for n in 0..members {
             let member = foca::Member::new(if n == 0 { me } else { other }, n, foca::State::Suspect);
-            packet.extend(postcard::to_allocvec(&member).unwrap());
+            packet.extend(postcard::to_vec(&member).unwrap());
         }
         deliver(&mut a, &mut b, &Message::Swim(&packet).encode());
         for (at, byte) in flips {

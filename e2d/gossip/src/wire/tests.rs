@@ -63,7 +63,7 @@ fn swim_header_matches_the_golden_bytes() {
         message: foca::Message::PingReq { target: identity(), probe_number: 9 },
     };
     let identity = "888e98a8c0e08081019222000a010203ac3e03";
-    assert_eq!(hex::encode(postcard::to_allocvec(&header).unwrap()), format!("{identity}01{identity}02{identity}09"));
+    assert_eq!(hex::encode(postcard::to_vec(&header).unwrap()), format!("{identity}01{identity}02{identity}09"));
 }
 
 #[test]

@@ -38,7 +38,11 @@ pub(super) fn acceptor(ca_file: &Utf8Path) -> Result<TlsAcceptor> {
     let (certificate, key) = ca.issue_in_memory(&leaf, now)?;
     let chain = vec![CertificateDer::from_pem_slice(certificate.as_bytes())?];
     let key = PrivateKeyDer::from_pem_slice(key.as_bytes())?;
-    Ok(Arc::new(ServerConfig::builder().with_no_client_auth().with_single_cert(chain, key)?).into())
+    let config = ServerConfig::builder_with_provider(Arc::new(rustls::crypto::aws_lc_rs::default_provider()))
+        .with_safe_default_protocol_versions()?
+        .with_no_client_auth()
+        .with_single_cert(chain, key)?;
+    Ok(Arc::new(config).into())
 }
 
 pub(super) async fn serve(gateway: &Gateway, listener: std::net::TcpListener, acceptor: TlsAcceptor) -> Result<()> {

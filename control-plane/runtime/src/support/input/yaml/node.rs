@@ -37,25 +37,25 @@ impl Node {
             let line = span.start.line();
 
             let (anchor, node) = match event {
-                Event::Scalar(text, style, anchor, tag) => {
+                Event::Scalar { value: text, style, anchor_id: anchor, tag, .. } => {
                     let tag =
                         tag.map(|tag| tag.suffix_in_namespace("tag:yaml.org,2002:").unwrap_or_default().into_owned());
-                    let is_plain = style == ScalarStyle::Plain;
+                    let is_plain = matches!(style, ScalarStyle::Plain { .. });
                     (anchor, Self::new(line, Content::Scalar { text: text.into_owned(), is_plain, tag }))
                 }
-                Event::Alias(anchor) => {
+                Event::Alias { anchor_id: anchor, .. } => {
                     let node = anchors.get(&anchor).cloned();
                     (0, node.ok_or_else(|| format!("line {line}: an anchor contains an alias of itself"))?)
                 }
-                Event::SequenceStart(_, anchor, _) | Event::MappingStart(_, anchor, _) => {
+                Event::SequenceStart { anchor_id: anchor, .. } | Event::MappingStart { anchor_id: anchor, .. } => {
                     open_collections.push((line, anchor, Vec::new()));
                     continue;
                 }
-                Event::SequenceEnd => {
+                Event::SequenceEnd { .. } => {
                     let (line, anchor, items) = open_collections.pop().unwrap_or_default();
                     (anchor, Self::new(line, Content::List(items)))
                 }
-                Event::MappingEnd => {
+                Event::MappingEnd { .. } => {
                     let (line, anchor, items) = open_collections.pop().unwrap_or_default();
                     // A mapping's children alternate between keys and values.
                     let pairs = items.chunks_exact(2).map(|pair| (pair[0].clone(), pair[1].clone()));
