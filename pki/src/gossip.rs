@@ -195,7 +195,7 @@ pub fn load_ca_key_der(path: &Utf8Path) -> Result<Zeroizing<Vec<u8>>, SecretErro
 /// file.
 pub fn load_passphrase(path: &Utf8Path) -> Result<SecretString, SecretError> {
     let content = read_private_file(path)?;
-    let passphrase = std::str::from_utf8(&content).map(str::trim).unwrap_or_default();
+    let passphrase = std::str::from_utf8(&content).map_or_default(str::trim);
     let is_line = !passphrase.chars().any(char::is_control) && passphrase.chars().count() >= MIN_PASSPHRASE_CHARS;
     if is_line { Ok(passphrase.into()) } else { Err(SecretError::NoPassphrase(path.into())) }
 }

@@ -142,7 +142,7 @@ fn parse_file(path: &Utf8Path) -> ParsedFile {
     let content = match durable::read(path) {
         Ok(content) => content,
         Err(error) => {
-            let cause = std::error::Error::source(&error).map(|cause| format!(": {cause}")).unwrap_or_default();
+            let cause = std::error::Error::source(&error).map_or_default(|cause| format!(": {cause}"));
             parsed.error = Some(format!("{error}{cause}"));
             return parsed;
         }

@@ -101,7 +101,7 @@ impl Kubeconfig<'_> {
                 line(3, "apiVersion", "client.authentication.k8s.io/v1");
                 line(3, "interactiveMode", "IfAvailable");
                 line(3, "command", "aws-iam-authenticator");
-                let role = role.map(|role| format!(", \"-r\", {}", quoted(role))).unwrap_or_default();
+                let role = role.map_or_default(|role| format!(", \"-r\", {}", quoted(role)));
                 line(3, "args", &format!("[\"token\", \"-i\", {cluster}{role}]"));
                 if let Some(profile) = profile {
                     line(3, "env", &format!("[{{name: AWS_PROFILE, value: {}}}]", quoted(profile)));

@@ -125,7 +125,7 @@ pub(crate) fn run(workspace: &Workspace, options: &Options) -> Result<ExitCode> 
 
     let failed: Vec<_> = selected.iter().filter(|spec| !report.has_passed(spec)).collect();
     for spec in &failed {
-        let reason = exception(&report, spec).map(|reason| format!("\n    expected: {reason}")).unwrap_or_default();
+        let reason = exception(&report, spec).map_or_default(|reason| format!("\n    expected: {reason}"));
         out::data(&format!("not passed: {}\n    {}{reason}", spec.name, report.log(spec)));
     }
     let (passed, count) = (selected.len() - failed.len(), selected.len());

@@ -19,7 +19,7 @@ pub(crate) fn links(line: &str) -> impl Iterator<Item = &str> {
 
 /// Returns the path that a link in the file `from` leads to.
 pub(crate) fn resolve(from: &Utf8Path, relative: &str) -> Utf8PathBuf {
-    let mut path = from.parent().map(Utf8Path::to_owned).unwrap_or_default();
+    let mut path = from.parent().map_or_default(Utf8Path::to_owned);
     for component in Utf8Path::new(relative).components() {
         match component {
             Utf8Component::ParentDir if path.pop() => {}

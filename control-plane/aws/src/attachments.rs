@@ -134,7 +134,7 @@ fn launches(reservations: Vec<Reservation>) -> Vec<Launch> {
     let launches = instances.map(|instance| Launch {
         instance: instance.instance_id.unwrap_or_default(),
         time: instance.launch_time.map_or(0, |time| time.secs()),
-        instance_type: instance.instance_type.map(|kind| kind.as_str().to_owned()).unwrap_or_default(),
+        instance_type: instance.instance_type.map_or_default(|kind| kind.as_str().to_owned()),
         requires_imds_v2: instance.metadata_options.and_then(|imds| imds.http_tokens)
             == Some(HttpTokensState::Required),
     });

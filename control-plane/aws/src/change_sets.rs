@@ -157,7 +157,7 @@ fn error_line(event: &types::OperationEvent) -> Option<String> {
         return None;
     }
     let reason = event.validation_status_reason().or(event.hook_status_reason()).or(event.resource_status_reason())?;
-    let path = event.validation_path().map(|path| format!(" at {path}")).unwrap_or_default();
+    let path = event.validation_path().map_or_default(|path| format!(" at {path}"));
     Some(format!("{} ({}){path}: {reason}", event.logical_resource_id()?, text(event.resource_type())))
 }
 

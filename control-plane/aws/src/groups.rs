@@ -85,7 +85,7 @@ impl Group {
     fn from_sdk(group: types::AutoScalingGroup) -> Self {
         let instances = group.instances.into_iter().flatten().map(|instance| GroupInstance {
             id: instance.instance_id.unwrap_or_default(),
-            lifecycle: instance.lifecycle_state.map(|state| state.as_str().to_owned()).unwrap_or_default(),
+            lifecycle: instance.lifecycle_state.map_or_default(|state| state.as_str().to_owned()),
             template_version: instance.launch_template.and_then(|template| template.version),
             protected: instance.protected_from_scale_in.unwrap_or_default(),
         });

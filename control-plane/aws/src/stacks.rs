@@ -58,7 +58,7 @@ impl StackEvent {
 
 /// Returns an optional SDK string or enum as text.
 pub(crate) fn text(value: Option<impl AsRef<str>>) -> String {
-    value.map(|value| value.as_ref().to_owned()).unwrap_or_default()
+    value.map_or_default(|value| value.as_ref().to_owned())
 }
 
 impl Aws {

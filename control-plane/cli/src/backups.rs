@@ -170,7 +170,7 @@ impl RestoreOptions {
 fn table(snapshots: &[Snapshot]) -> String {
     let mut table = Table::new(&["ID", "REVISION", "TAKEN", "SIZE", "STORED", "STATE"]);
     for snapshot in snapshots {
-        let problem = snapshot.problem.as_ref().map(|problem| format!(": {problem}")).unwrap_or_default();
+        let problem = snapshot.problem.as_ref().map_or_default(|problem| format!(": {problem}"));
         table.row([
             short_id(snapshot.id),
             snapshot.revision.to_string(),

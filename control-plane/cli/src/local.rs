@@ -167,8 +167,8 @@ impl StatusArgs {
                     (false, Some(_)) => "starting",
                     (false, None) => "waiting",
                 };
-                let pid = component.pid.map(|pid| pid.to_string()).unwrap_or_default();
-                let memory = component.pid.map(|pid| format!("{} MB", memory_megabytes(pid))).unwrap_or_default();
+                let pid = component.pid.map_or_default(|pid| pid.to_string());
+                let memory = component.pid.map_or_default(|pid| format!("{} MB", memory_megabytes(pid)));
                 let component_cells =
                     [component.name.clone(), state.into(), pid, component.restarts.to_string(), memory];
                 table.row(controller_cells.clone().into_iter().chain(component_cells));

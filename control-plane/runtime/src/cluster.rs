@@ -411,7 +411,7 @@ impl ClusterFile {
     pub fn endpoint(&self, cluster: &Cluster) -> Option<String> {
         let (environment, domain) = (self.environment()?, self.public_base_domain.as_deref()?);
         let name = cluster.name.as_deref().filter(|name| *name != environment);
-        let prefix = name.map(|name| format!("{name}.")).unwrap_or_default();
+        let prefix = name.map_or_default(|name| format!("{name}."));
         Some(format!("controller.{prefix}{environment}.{domain}"))
     }
 

@@ -52,7 +52,7 @@ impl InstanceArchitectures {
     /// Returns the architecture of a group's first instance type.
     #[must_use]
     pub fn of_group(&self, group: &NodeGroup) -> Architecture {
-        group.instance_types.first().map(|name| self.of(name)).unwrap_or_default()
+        group.instance_types.first().map_or_default(|name| self.of(name))
     }
 
     /// Refuses a group with both architectures, because its launch template has one AMI.

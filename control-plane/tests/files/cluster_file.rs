@@ -12,7 +12,7 @@ fn read(text: &str) -> Result<ClusterFile, String> {
     let workspace = Workspace::new();
     let path = Utf8PathBuf::try_from(workspace.write("clusters.yaml", text).path("clusters.yaml")).unwrap();
     cluster::read(&path).map_err(|error| {
-        let source = error.source().map(|source| format!(": {source}")).unwrap_or_default();
+        let source = error.source().map_or_default(|source| format!(": {source}"));
         format!("{error}{source}").replace(path.as_str(), "clusters.yaml")
     })
 }

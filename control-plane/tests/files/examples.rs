@@ -7,7 +7,7 @@ use e2d_testkit::repository_path;
 use serde_json::Value;
 
 fn examples(command: &Command) -> Vec<String> {
-    let help = command.get_after_help().map(ToString::to_string).unwrap_or_default().replace("\\\n", "");
+    let help = command.get_after_help().map_or_default(ToString::to_string).replace("\\\n", "");
     let own = help.lines().filter(|line| line.starts_with("  ") && line.contains("control-plane "));
     own.map(|line| line.trim().to_owned()).chain(command.get_subcommands().flat_map(examples)).collect()
 }

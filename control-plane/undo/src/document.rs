@@ -215,7 +215,7 @@ pub(crate) fn is_controller_annotation(key: &str) -> bool {
 
 /// Returns the items of a list, or none for any other value.
 pub(crate) fn items(list: &Value) -> &[Value] {
-    list.as_array().map(Vec::as_slice).unwrap_or_default()
+    list.as_array().map_or_default(Vec::as_slice)
 }
 
 pub(crate) fn remove(object: &mut Value, field: &str) -> Option<Value> {

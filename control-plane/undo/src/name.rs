@@ -143,10 +143,7 @@ impl Name {
             Some((plural, group)) => format!("{group}/{plural}"),
             None => stored.map_or(self.resource.as_str(), |(_, stored)| stored).into(),
         };
-        format!(
-            "{PREFIX}{path}/{}",
-            self.namespace.as_ref().map(|namespace| format!("{namespace}/")).unwrap_or_default()
-        )
+        format!("{PREFIX}{path}/{}", self.namespace.as_ref().map_or_default(|namespace| format!("{namespace}/")))
     }
 
     /// Returns the CRD of a custom resource.

@@ -121,7 +121,7 @@ async fn read_epoch(backups: &Backups, keyring: &Keyring, query: &Query<'_>, mut
         timeline.read_changed_objects(backups).await?;
 
         let Some(rollback) = timeline.rollback else {
-            let place = backups.epoch.as_ref().map(|epoch| format!(" of epoch {epoch}")).unwrap_or_default();
+            let place = backups.epoch.as_ref().map_or_default(|epoch| format!(" of epoch {epoch}"));
             note(&format!("searched the changes from revision {start} to {}{place}", timeline.window.until));
             return bursts(&timeline, &query);
         };

@@ -303,7 +303,7 @@ impl<'a> Timeline<'a> {
     fn delete(&mut self, name: Name, moment: Moment) -> Result<()> {
         self.index_if_deferred(&name)?;
 
-        let versions = self.versions.get(&name).map(Vec::as_slice).unwrap_or_default();
+        let versions = self.versions.get(&name).map_or_default(Vec::as_slice);
         let was_terminating = versions.last().is_some_and(|last| last.state == State::Terminating);
         let began_in_window = was_terminating && versions.iter().any(|version| version.state == State::Live);
         if !began_in_window {

@@ -137,7 +137,7 @@ impl Epochs {
 
         let compared = self.latest().map(|latest| latest.lineage.epoch);
         let continues = compared.filter(|compared| new.continues_previous && compared.next() == number);
-        let mut log = self.previous().map(|previous| previous.log.clone()).unwrap_or_default();
+        let mut log = self.previous().map_or_default(|previous| previous.log.clone());
         log.push(number, began_at, new.position, continues);
 
         Recorded { lineage: Lineage { epoch: number, state: LineageState::Live, ..next }, log }

@@ -47,7 +47,7 @@ pub async fn read_original_or_copy(store: &dyn Store) -> Result<Option<Object>, 
 
 /// Reads when the epochs of an agent's store, or of its replica, began.
 pub async fn read_epoch_log(store: &dyn Store) -> Result<EpochLog, StoreError> {
-    Ok(read_original_or_copy(store).await?.map(|object| EpochLog::decode(&object.bytes)).unwrap_or_default())
+    Ok(read_original_or_copy(store).await?.map_or_default(|object| EpochLog::decode(&object.bytes)))
 }
 
 /// Writes the lineage object if the condition holds.

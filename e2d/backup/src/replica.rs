@@ -7,8 +7,6 @@
 //! [`Copier::plan`] compares the stores. The [`Copier`] then copies snapshots, and a [`DeltaCopier`] deltas, so that a
 //! large snapshot does not delay them.
 
-#![expect(clippy::result_large_err, reason = "each result follows a request to a store")]
-
 mod coverage;
 mod deltas;
 mod error;

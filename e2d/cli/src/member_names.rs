@@ -69,7 +69,7 @@ fn known_members(site: &SiteArgs, references: &[MemberRef]) -> Result<Vec<Member
     }
 
     let status = rpc::block_on(rpc::status(&rpc::socket(site)?));
-    Ok(status.map(|status| status.members).unwrap_or_default())
+    Ok(status.map_or_default(|status| status.members))
 }
 
 /// A name such as `db1` is also a valid ID. A current member's ID comes first, then its name, then any other ID.

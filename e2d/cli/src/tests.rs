@@ -20,7 +20,7 @@ fn clap_definition_is_valid() {
 fn every_command_has_help_with_an_example() {
     fn check(command: &clap::Command, path: &str) {
         let path = format!("{path} {}", command.get_name());
-        let example = command.get_after_help().map(ToString::to_string).unwrap_or_default();
+        let example = command.get_after_help().map_or_default(ToString::to_string);
         let hidden = command.is_hide_set() || path.contains(" generate ");
         let group = command.get_subcommands().any(|subcommand| subcommand.get_name() != "help");
         assert!(hidden || (path == " e2d") || group || example.contains("Example"), "{path}");
@@ -33,7 +33,7 @@ fn every_command_has_help_with_an_example() {
 #[test]
 fn every_example_parses() {
     fn examples(command: &clap::Command) -> Vec<String> {
-        let help = command.get_after_help().map(ToString::to_string).unwrap_or_default().replace("\\\n", "");
+        let help = command.get_after_help().map_or_default(ToString::to_string).replace("\\\n", "");
         let lines = help.lines().skip_while(|line| !line.starts_with("Example"));
         let calls = lines.filter(|line| line.starts_with("  ")).filter_map(|line| line.split_once("e2d "));
         let own = calls.map(|(_, arguments)| format!("e2d {arguments}"));

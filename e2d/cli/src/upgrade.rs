@@ -52,7 +52,7 @@ impl UpgradeArgs {
             let reply = rpc::block_on(async { status(&socket).await.map_err(rpc::failure) })?;
             return self.show(&reply, &summary(&reply));
         }
-        let version = self.to.map(|version| version.to_string()).unwrap_or_default();
+        let version = self.to.map_or_default(|version| version.to_string());
         let request = UpgradeRequest { version, abort: self.abort, dry_run: !self.yes };
         let reply = rpc::call(&self.site, async |mut client| client.upgrade(request).await)?;
         if !self.yes {

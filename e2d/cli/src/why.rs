@@ -192,6 +192,6 @@ fn describe(row: &Row) -> String {
     let Entry { act, outcome, reasons, .. } = &row.entry;
     let codes = if reasons.is_empty() { String::new() } else { format!("{}: ", reasons.join(", ")) };
     let outcome = if row.entry.is_wait() { &row.result() } else { outcome };
-    let repeats = row.repeats().map(|repeats| format!(" ({repeats})")).unwrap_or_default();
+    let repeats = row.repeats().map_or_default(|repeats| format!(" ({repeats})"));
     format!("{codes}{act} -> {outcome}{repeats}")
 }

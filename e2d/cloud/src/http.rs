@@ -229,8 +229,8 @@ pub(crate) fn transport_failure(error: reqwest::Error) -> Failure {
         return Failure::NoResponse(error.without_url().into());
     }
 
-    let server = error.url().map(|url| url.origin().ascii_serialization()).unwrap_or_default();
-    let cause = e2d_support::error::sources(&error).last().map(ToString::to_string).unwrap_or_default();
+    let server = error.url().map_or_default(|url| url.origin().ascii_serialization());
+    let cause = e2d_support::error::sources(&error).last().map_or_default(ToString::to_string);
     Failure::NoConnection(format!("cannot connect to {server}: {cause}").into())
 }
 

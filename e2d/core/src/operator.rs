@@ -137,7 +137,7 @@ fn not_leading(world: &World) -> RequestRefusedError {
 pub fn leader(world: &World) -> Option<(MemberId, String)> {
     let id = world.status()?.leader?;
     let name = world.members().unwrap_or_default().iter().find(|member| member.id == id);
-    Some((id, name.map(|member| member.name.clone()).unwrap_or_default()))
+    Some((id, name.map_or_default(|member| member.name.clone())))
 }
 
 /// Checks whether a member may be removed at the request of the operator `by`.

@@ -56,7 +56,7 @@ impl Client {
         Self {
             ec2: aws_sdk_ec2::Client::new(&ec2),
             autoscaling: aws_sdk_autoscaling::Client::new(&autoscaling),
-            region: ec2.region().map(ToString::to_string).unwrap_or_default(),
+            region: ec2.region().map_or_default(ToString::to_string),
         }
     }
 }

@@ -51,7 +51,7 @@ fn entry(line: &str) -> Option<(String, String)> {
         let [_, level, .., message] = columns[..] else { return None };
         (level.to_owned(), message.to_owned(), fields.unwrap_or_default())
     };
-    let error = fields["error"].as_str().map(|error| format!(": {error}")).unwrap_or_default();
+    let error = fields["error"].as_str().map_or_default(|error| format!(": {error}"));
     Some((level, message + &error))
 }
 

@@ -16,7 +16,7 @@ const KEY_HINT: &str =
 
 #[derive(Debug, thiserror::Error)]
 pub enum HistoryError {
-    #[error("{store} has no readable verified snapshot of this cluster{}", cause.as_ref().map(|cause| format!(": {cause}")).unwrap_or_default())]
+    #[error("{store} has no readable verified snapshot of this cluster{}", cause.as_ref().map_or_default(|cause| format!(": {cause}")))]
     NoSnapshot { store: String, cause: Option<String> },
     #[error("the readable backups do not cover {wanted}")]
     NotCovered { wanted: String, nearest: Vec<Point> },

@@ -80,7 +80,7 @@ impl History {
         let sole_lineage = lineages.next().filter(|first| lineages.all(|other| other == *first));
         let lineage = object.map(|object| object.lineage).or(sole_lineage);
 
-        let mut usable = lineage.map(|lineage| restorable_snapshots(contents, lineage, object)).unwrap_or_default();
+        let mut usable = lineage.map_or_default(|lineage| restorable_snapshots(contents, lineage, object));
         let agent_epoch = object.filter(|object| object.is_agent()).map(|object| object.epoch);
         usable.retain(|listed| agent_epoch.is_none_or(|epoch| listed.stream().epoch == epoch));
         usable.sort_by_key(|listed| (listed.stream(), listed.revision(), listed.archive.manifest.raft_index));

@@ -133,7 +133,7 @@ impl<F: FnMut(Timestamp, Event)> Reader<'_, F> {
                 }
                 Origin::Restore { restored, time } => {
                     (self.emit)(time, Event::Restore { revision: until, restored });
-                    marker = Some(Revision(until.0 + 1)).filter(|_| !self.range.overlaps(VOLATILE_PREFIX));
+                    marker = (!self.range.overlaps(VOLATILE_PREFIX)).then_some(Revision(until.0 + 1));
                 }
                 Origin::Snapshot(_) | Origin::Gap => {}
             }

@@ -150,7 +150,6 @@ fn write_report(text: &mut String, error: &dyn Error, hint: Option<&str>) {
 }
 
 /// Prints the failure, if any, and returns the process exit code.
-#[must_use]
 pub fn report_outcome(outcome: Result<(), Failure>) -> ExitCode {
     let Err(failure) = outcome else {
         return ExitCode::SUCCESS;

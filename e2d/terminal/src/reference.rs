@@ -28,7 +28,7 @@ fn section(page: &mut String, path: &str, command: &Command, parent: Option<&Com
     let children = || command.get_subcommands().filter(|child| !child.is_hide_set());
     let link = |child: &Command| {
         let name = child.get_name();
-        let about = child.get_about().map(ToString::to_string).unwrap_or_default();
+        let about = child.get_about().map_or_default(ToString::to_string);
         (format!("[`{name}`](#{}-{name})", path.replace(' ', "-")), about)
     };
     table(page, "Command", children().map(link));
@@ -77,7 +77,7 @@ fn argument(arg: &Arg) -> (String, String) {
         Some((short, _)) => format!("`-{short}, {arg}`"),
         None => format!("`{arg}`"),
     };
-    let mut help = arg.get_long_help().or(arg.get_help()).map(ToString::to_string).unwrap_or_default();
+    let mut help = arg.get_long_help().or(arg.get_help()).map_or_default(ToString::to_string);
     let mut list = |label: &str, items: Vec<String>| {
         if !items.is_empty() {
             let _ = write!(help, " [{label}: `{}`]", items.join("`, `"));

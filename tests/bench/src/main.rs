@@ -104,7 +104,6 @@ enum Name {
     T23,
 }
 
-#[expect(clippy::print_stderr, reason = "errors go to stderr")]
 fn main() -> ExitCode {
     match run(Arguments::parse()) {
         Ok(code) => code,
@@ -157,7 +156,6 @@ fn run(arguments: Arguments) -> Result<ExitCode> {
     Ok(if all_passed { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-#[expect(clippy::print_stdout, reason = "results go to stdout")]
 fn print_results(record: &Record) {
     for line in &record.timeline {
         println!("{line}");

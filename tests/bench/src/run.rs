@@ -32,7 +32,7 @@ impl Run {
         runs: Option<usize>,
         simulator: Option<camino::Utf8PathBuf>,
     ) -> Result<Self> {
-        let runs_flag = runs.map(|runs| format!(" --runs {runs}")).unwrap_or_default();
+        let runs_flag = runs.map_or_default(|runs| format!(" --runs {runs}"));
         let command = format!("cargo xtask bench {name}{runs_flag} --record");
         Ok(Self {
             network: Network::new(MACHINES)?,
@@ -83,7 +83,6 @@ impl Run {
     }
 
     /// Prints a progress line to stderr.
-    #[expect(clippy::print_stderr, reason = "progress goes to stderr")]
     pub(crate) fn log(&self, message: &str) {
         eprintln!("{:>5.0} s  {}  {message}", self.started.elapsed().as_secs_f64(), self.name);
     }

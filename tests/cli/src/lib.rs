@@ -72,7 +72,6 @@ impl<'a> Run<'a> {
     /// # Panics
     ///
     /// If the binary cannot be built or run.
-    #[expect(clippy::expect_used, reason = "a test that cannot run its binary has failed")]
     #[must_use]
     pub fn output(&self) -> CommandOutput {
         let mut command = Command::new(binary());
@@ -88,7 +87,6 @@ impl<'a> Run<'a> {
 /// # Panics
 ///
 /// If it cannot be built.
-#[expect(clippy::expect_used, reason = "a test that cannot build its binary has failed")]
 pub fn binary() -> &'static Path {
     static BINARY: OnceLock<PathBuf> = OnceLock::new();
     BINARY.get_or_init(|| {

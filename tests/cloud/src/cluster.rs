@@ -36,7 +36,6 @@ pub fn e2d_command(host: &Host, binary: &Utf8Path) -> Result<Command> {
 }
 
 /// An image that runs `e2d run` with these flags.
-#[must_use]
 pub fn e2d_image(flags: &[&str]) -> Image {
     let flags: Vec<String> = flags.iter().map(|&flag| flag.into()).collect();
     Box::new(move |host| {
@@ -47,7 +46,6 @@ pub fn e2d_image(flags: &[&str]) -> Image {
 }
 
 /// An image that runs nothing.
-#[must_use]
 pub fn idle_image() -> Image {
     Box::new(|host| {
         let mut command = host.command("sleep");

@@ -136,7 +136,7 @@ impl Cluster {
         wait_for(WAIT_TIMEOUT, "a leader that is in contact with every member", || -> Result<u8> {
             for n in self.all() {
                 let Ok(status) = self.status(n) else { continue };
-                let members = status["members"].as_array().map(Vec::as_slice).unwrap_or_default();
+                let members = status["members"].as_array().map_or_default(Vec::as_slice);
                 let all_present = members.iter().all(|member| member["present"] == true);
                 if status["role"] == "leader" && status["serves"] == true && all_present {
                     return Ok(n);

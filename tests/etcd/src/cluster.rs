@@ -83,7 +83,7 @@ impl Cluster {
             let store = match setup.store {
                 Store::Shared if !spare => format!("file://{}/", dir.join("store")),
                 Store::Bucket if !spare => format!("s3://{}/", S3Server::BUCKET),
-                Store::Server(_) => server.as_ref().map(StoreServer::url).unwrap_or_default(),
+                Store::Server(_) => server.as_ref().map_or_default(StoreServer::url),
                 Store::None => "none".to_owned(),
                 Store::Shared | Store::Bucket | Store::Private => {
                     fs_err::create_dir(&own)?;

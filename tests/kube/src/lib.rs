@@ -255,7 +255,6 @@ impl Drop for ShutdownGuard {
 }
 
 /// Prints a measurement. To see it for a passing test, run nextest with `--success-output immediate`.
-#[expect(clippy::print_stderr, reason = "measurements belong in the test output")]
 pub fn print_measurement(what: &str, value: &dyn std::fmt::Debug) {
     eprintln!("measured: {what}: {value:?}");
 }

@@ -181,7 +181,6 @@ struct Journal {
 }
 
 impl Drop for Journal {
-    #[expect(clippy::print_stderr, reason = "the journal explains why the test failed")]
     fn drop(&mut self) {
         if self.print_on_drop {
             let tail = run_command(nsenter(self.leader, "journalctl").args(["--lines=40", "--output=cat"]));

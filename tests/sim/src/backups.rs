@@ -180,7 +180,7 @@ fn record_stop(sim: &mut Sim, h: usize) {
     let Some(process) = &sim.hosts[h].process else { return };
     let Some((cluster, branch)) = process.branching.final_destination else { return };
     let (store, now) = (sim.hosts[h].store, sim.queue.now());
-    let local = sim.hosts[h].volume.data.as_ref().map(|disk| disk.applied.keys.revision).unwrap_or_default();
+    let local = sim.hosts[h].volume.data.as_ref().map_or_default(|disk| disk.applied.keys.revision);
     let is_backed_up = sim.stores[store].latest_restorable(cluster, now).is_some_and(|keys| keys.revision >= local);
     if process.branching.contradicts_deltas {
         return;

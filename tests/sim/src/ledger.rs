@@ -114,7 +114,7 @@ pub fn on_lineage_write(sim: &mut Sim, lineage: &Lineage) {
     if let Some(source) = lineage.claim.source {
         sim.ledger.restores += 1;
         let keys = sim.stores.iter().find_map(|store| store.expected_restore(&source));
-        sim.ledger.acked.insert(cluster, keys.map(|keys| keys.writes).unwrap_or_default());
+        sim.ledger.acked.insert(cluster, keys.map_or_default(|keys| keys.writes));
     }
 }
 

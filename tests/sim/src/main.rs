@@ -122,7 +122,7 @@ impl AgentArguments {
 }
 
 fn flag(name: &str, value: Option<impl Debug>) -> String {
-    value.map(|value| format!(" --{name} {value:?}")).unwrap_or_default()
+    value.map_or_default(|value| format!(" --{name} {value:?}"))
 }
 
 fn main() -> io::Result<()> {

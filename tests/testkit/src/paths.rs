@@ -22,15 +22,14 @@ pub fn repository_path(path: &str) -> Utf8PathBuf {
 ///
 /// If e2d is not built.
 #[must_use]
-#[expect(clippy::expect_used, reason = "only tests call this")]
 pub fn binary_under_test(name: &str) -> Utf8PathBuf {
     Parts::e2d().expect("e2d is not built").with_file_name(name)
 }
 
-/// Maps a test executable such as `target/debug/deps/netns-1f` to `target/debug/NAME`.
+/// Maps a test executable such as `target/debug/build/PACKAGE/1f/out/netns-1f` to `target/debug/NAME`.
 pub(crate) fn beside_test(test: &Utf8Path, name: &str) -> Option<Utf8PathBuf> {
-    let deps = test.parent().filter(|dir| dir.file_name() == Some("deps"))?;
-    Some(deps.parent()?.join(name))
+    let build = test.ancestors().nth(4).filter(|dir| dir.file_name() == Some("build"))?;
+    Some(build.parent()?.join(name))
 }
 
 #[cfg(test)]
@@ -39,7 +38,7 @@ mod tests {
 
     #[test]
     fn a_binary_is_found_in_the_target_directory() {
-        assert_eq!(beside_test("/t/debug/deps/netns-1f".into(), "e2d"), Some("/t/debug/e2d".into()));
+        assert_eq!(beside_test("/t/debug/build/a/1f/out/netns-1f".into(), "e2d"), Some("/t/debug/e2d".into()));
         assert_eq!(beside_test("/t/debug/netns".into(), "e2d"), None);
     }
 }

@@ -61,7 +61,6 @@ impl Scratch {
 }
 
 impl Drop for Scratch {
-    #[expect(clippy::print_stderr, reason = "a failed test prints where its logs are")]
     fn drop(&mut self) {
         if self.passed {
             return;

@@ -8,7 +8,6 @@ use std::time::Instant;
 const STEPS_FILE: &str = "E2D_TEST_STEPS";
 
 /// Runs one step of a test, and reports how long it took. An error names the step.
-#[expect(clippy::print_stderr, reason = "the test's log shows its progress")]
 pub fn step<T>(name: &str, run: impl FnOnce() -> Result<T>) -> Result<T> {
     let started = Instant::now();
     let result = run().with_context(|| name.to_owned());

@@ -52,7 +52,7 @@ pub(crate) fn render(page: &str, tables: &[Table]) -> String {
         lines.extend(intro.iter().map(|intro| format!("{intro}\n")));
         lines.push("| code | meaning | what to do |\n|---|---|---|".to_owned());
         for Row { code, meaning, step, note } in rows {
-            let note = note.as_ref().map(|note| format!(" {note}")).unwrap_or_default();
+            let note = note.as_ref().map_or_default(|note| format!(" {note}"));
             lines.push(format!("| `{code}` | {meaning} | {step}{note} |"));
         }
     }

@@ -45,7 +45,7 @@ impl Record {
             tests: tests as u64,
             passed: 0,
             failures: BTreeSet::new(),
-            earlier_failures: same_area.map(|run| &run.failures | &run.earlier_failures).unwrap_or_default(),
+            earlier_failures: same_area.map_or_default(|run| &run.failures | &run.earlier_failures),
             seconds: 0,
             times: BTreeMap::new(),
         })

@@ -246,7 +246,7 @@ impl fmt::Display for Status {
         if !self.agent_groups.is_empty() {
             let mut agents = Table::new(&["OTHER NODE GROUP", "INSTANCES", "SIZE", "AFTER RESUME"]);
             for AgentStatus { name, size, instances, size_after_resume } in &self.agent_groups {
-                let recorded = size_after_resume.map(|size| size.to_string()).unwrap_or_default();
+                let recorded = size_after_resume.map_or_default(|size| size.to_string());
                 agents.row([name.clone(), instances.to_string(), size.to_string(), recorded]);
             }
             write!(f, "\n{}", agents.text())?;

@@ -178,7 +178,7 @@ pub(crate) fn pending(status: &ClusterStatus) -> String {
             None if !controller.has_rights => "RBAC setup",
             None => return None,
         };
-        let error = controller.trouble.as_ref().map(|error| format!(": {error}")).unwrap_or_default();
+        let error = controller.trouble.as_ref().map_or_default(|error| format!(": {error}"));
         Some(format!("{stage} on controller {}{error}", controller.number))
     });
     stage.unwrap_or_else(|| "the supervisor to start".into())

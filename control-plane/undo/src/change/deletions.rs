@@ -68,7 +68,7 @@ impl Classifier<'_> {
     /// Machines come and go, but the labels and taints that people gave a Node are lost with it.
     fn unless_it_had_settings(&self, name: &Name, version: &Version) -> Cause {
         let node = (name.resource == "nodes").then(|| self.graph.timeline.document(name, version.span).ok()).flatten();
-        let settings = node.map(|node| document::written_by(&node, &is_person)).unwrap_or_default();
+        let settings = node.map_or_default(|node| document::written_by(&node, &is_person));
 
         let had_labels = !settings["metadata"]["labels"].is_null();
         let had_settings = had_labels || !document::items(&settings["spec"]["taints"]).is_empty();

@@ -47,5 +47,5 @@ pub(super) fn convert_to_v1(document: &mut Value) {
 }
 
 fn items_mut<'a>(object: &'a mut Value, field: &str) -> &'a mut [Value] {
-    object.get_mut(field).and_then(Value::as_array_mut).map(Vec::as_mut_slice).unwrap_or_default()
+    object.get_mut(field).and_then(Value::as_array_mut).map_or_default(Vec::as_mut_slice)
 }

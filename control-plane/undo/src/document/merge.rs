@@ -213,7 +213,7 @@ impl Merge {
     }
 
     fn items(&mut self, at: &Position<'_>, keys: &[String], lists: Sides<&Vec<Value>>) -> Vec<Value> {
-        let labels_of = |list: Option<&Vec<Value>>| list.map(|list| labels(list, keys)).unwrap_or_default();
+        let labels_of = |list: Option<&Vec<Value>>| list.map_or_default(|list| labels(list, keys));
         let (base, target, live) = (labels_of(lists.base), labels_of(lists.target), labels_of(lists.live));
 
         // A change of an item's key, such as a mount path, looks like a removal and an addition.

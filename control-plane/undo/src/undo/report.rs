@@ -170,7 +170,7 @@ impl Undo<'_> {
         let omissions =
             format!("{} skipped, {} refused, {} left out", count("skip"), count("refuse"), self.left_out.objects.len());
 
-        let epoch = self.request.commands.epoch.as_ref().map(|epoch| format!(" of epoch {epoch}")).unwrap_or_default();
+        let epoch = self.request.commands.epoch.as_ref().map_or_default(|epoch| format!(" of epoch {epoch}"));
         let origin = match self.request.take_back {
             Some(window) => super::Range::Window(window).to_string(),
             None => format!("{}{epoch}", self.range),

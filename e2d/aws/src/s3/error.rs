@@ -139,7 +139,7 @@ fn summarize_missing_credentials(report: &str) -> Option<String> {
 
     // Only the profile's reason, such as a misspelled name, is useful.
     let profile = providers.lines().find_map(|line| line.trim().strip_prefix("Profile: ")?.split(": ").nth(1));
-    let cause = profile.map(|cause| format!(" ({cause})")).unwrap_or_default();
+    let cause = profile.map_or_default(|cause| format!(" ({cause})"));
     Some(format!("no AWS credentials{cause}; set AWS_PROFILE or AWS_ACCESS_KEY_ID, or use an instance role"))
 }
 

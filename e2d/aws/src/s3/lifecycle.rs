@@ -60,7 +60,7 @@ pub(super) async fn check(store: &S3Store, mode: RuleMode) -> RuleReport {
 }
 
 fn failure_message(operation: &str, error: &StoreError, advice: &str) -> String {
-    let causes = error.source().map(e2d_support::error::chain).unwrap_or_default();
+    let causes = error.source().map_or_default(e2d_support::error::chain);
     format!("cannot {operation} the lifecycle rules of {} ({causes}); {advice}", error.object())
 }
 

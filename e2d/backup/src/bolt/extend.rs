@@ -495,6 +495,6 @@ mod tests {
             extension.merge(b"lease", &some.map(|(_, (key, value))| (key.clone(), value.clone())).collect()).unwrap();
             file = extension.finish().unwrap();
         }
-        assert!(read(&mut file, b"lease").0 == all);
+        assert_eq!(read(&mut file, b"lease").0, all);
     }
 }

@@ -195,7 +195,7 @@ impl Downloads {
                 let Some((pack, _)) = pack else { return download_with_retries(&*store, name).await };
                 // A pack that cannot be downloaded counts as empty.
                 let object = store.get(&pack.key(), MAX_PACK_BYTES).await.ok().flatten();
-                Ok(object.map(|object| object.bytes.into()).unwrap_or_default())
+                Ok(object.map_or_default(|object| object.bytes.into()))
             })));
         }
     }

@@ -1,5 +1,4 @@
 //! Builds a plain etcd snapshot from a stored snapshot and its deltas.
-#![expect(clippy::result_large_err, reason = "`ReplayedError` is public, so its variants cannot be boxed")]
 
 use super::decode::Checksums;
 use super::plain::{self, Compaction, Repairs};

@@ -153,7 +153,7 @@ fn database_reports_the_revision_bumped_by_a_restore() {
     assert_eq!(facts.revision.0, before.revision.0 + 1_000_000_000);
     assert_eq!(facts.compact_revision, facts.revision);
     assert_eq!((facts.keys, facts.changes), (before.keys, before.changes + 1));
-    assert!(latest(&mut database, None) == keys(&expected["kvs"]));
+    assert_eq!(latest(&mut database, None), keys(&expected["kvs"]));
 }
 
 /// As in etcd, the compacted revision is the current one if compaction removed the latest records.

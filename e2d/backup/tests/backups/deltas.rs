@@ -186,7 +186,7 @@ proptest! {
             before.extend(all.into_iter().filter(|record| record.position.revision.0 <= wanted));
             let mut after = open(&base.path);
             let records: Vec<Record> = after.since(Revision(0)).unwrap().map(Result::unwrap).collect();
-            assert!(records == before);
+            assert_eq!(records, before);
             let facts = after.facts().unwrap();
             assert_eq!(facts.revision.0, wanted);
             let leases = after.leases().unwrap();
@@ -226,7 +226,7 @@ async fn corrupt_delta_is_bypassed_through_another_chain() {
     let copy = self::base();
     assert_eq!(replay_to(&store, &Keys::default(), &copy, at(30).0).await.unwrap(), at(30));
     let added: Vec<Record> = open(&copy.path).since(at(1)).unwrap().map(Result::unwrap).collect();
-    assert!(added == all);
+    assert_eq!(added, all);
 
     memory.insert(first[2].key(), b"rubbish".as_slice());
     let error = replay_to(&store, &Keys::default(), &base, at(30).0).await.unwrap_err();
@@ -261,7 +261,7 @@ async fn delta_upload_is_idempotent() {
     let packed = writer.pack(whole, Timestamp::UNIX_EPOCH).await.unwrap();
     for written in [false, true] {
         memory.fail(Fault::LostReply { written }, 9);
-        assert!(writer.put(&packed).await.is_err() != written);
+        assert_ne!(writer.put(&packed).await.is_err(), written);
         memory.heal();
     }
     memory.fail(Fault::Down, 1);

@@ -28,7 +28,7 @@ pub(super) async fn check(args: &RunArgs) -> Result<Option<Vec<Check>>, Failure>
     let (config, _) = config::parse_agent(&given)?;
     print_warnings(&given);
 
-    let mut checks = daemon.map(|daemon| settings::compare_agent(&config, daemon)).unwrap_or_default();
+    let mut checks = daemon.map_or_default(|daemon| settings::compare_agent(&config, daemon));
     checks.extend(Box::pin(doctor::agent::run(&config, has_agent_settings, &status)).await);
     Ok(Some(checks))
 }

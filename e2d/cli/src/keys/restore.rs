@@ -86,8 +86,8 @@ struct Position {
 
 impl Position {
     fn flags(self, prefix: &str) -> String {
-        let epoch = self.epoch.map(|epoch| format!(" --{prefix}epoch {epoch}")).unwrap_or_default();
-        let branch = self.branch.map(|branch| format!(" --{prefix}branch {branch}")).unwrap_or_default();
+        let epoch = self.epoch.map_or_default(|epoch| format!(" --{prefix}epoch {epoch}"));
+        let branch = self.branch.map_or_default(|branch| format!(" --{prefix}branch {branch}"));
         format!("--{prefix}revision {}{epoch}{branch}", self.revision)
     }
 
@@ -368,7 +368,7 @@ async fn wait_for_backup(site: &SiteConfig, current: Position) -> Result<(), Fai
 fn report(rows: &mut Rows, step: &Step) {
     let (action, lease) = (step.action().name(), step.past.as_ref().and_then(|put| lease(put.lease)));
     let state = if step.is_lease_expired { "has expired" } else { "is alive" };
-    let remark = lease.as_ref().map(|id| format!("  (lease {id} {state})")).unwrap_or_default();
+    let remark = lease.as_ref().map_or_default(|id| format!("  (lease {id} {state})"));
     rows.push(
         || format!("{action:13}  {}{remark}", escape(&step.key)),
         || with_key(json!({"action": action, "lease": lease, "lease_expired": step.is_lease_expired}), &step.key),

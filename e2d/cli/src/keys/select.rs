@@ -84,7 +84,7 @@ impl RevisionFlag {
             Some(Time::Latest) | None => None,
         };
         let Point { revision, time } = history.point_at(wanted).await?;
-        let limit = wanted.map(|wanted| format!(" up to {wanted:.0}")).unwrap_or_default();
+        let limit = wanted.map_or_default(|wanted| format!(" up to {wanted:.0}"));
         note(&format!("the last backup{limit} is revision {revision}, from {time:.0}"));
         Ok(revision)
     }

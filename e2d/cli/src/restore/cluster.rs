@@ -127,7 +127,7 @@ fn revival(catalog: &Catalog, status: &StatusReply) -> Result<Option<NewBranch>,
 
 /// Describes a member's state, as seen by the local node.
 fn describe(member: &StoredMember, reply: &StatusReply) -> String {
-    let node = member.node.map(|node| node.to_string()).unwrap_or_default();
+    let node = member.node.map_or_default(|node| node.to_string());
     let state = if node == reply.node {
         format!("this node, {}, etcd {}", reply.phase, reply.etcd)
     } else {

@@ -54,11 +54,7 @@ impl Preview {
             revision if revision > listed.revision() => format!("; plus deltas to revision {revision}"),
             _ => String::new(),
         };
-        let at = args
-            .at
-            .filter(|at| *at != crate::time::LATEST)
-            .map(|at| format!("; the state at {at:.0}"))
-            .unwrap_or_default();
+        let at = args.at.filter(|at| *at != crate::time::LATEST).map_or_default(|at| format!("; the state at {at:.0}"));
 
         let is_copy = args.target.into.is_some();
         Self {

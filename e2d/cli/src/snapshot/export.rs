@@ -179,7 +179,7 @@ pub(super) async fn export(
     let omits_changes_by_default = latest > revision && !point.is_explicit();
     if omits_changes_by_default {
         let next = if is_url { to.to_string() } else { format!("{to}.latest") };
-        let epoch = catalog.scope.as_ref().map(|scope| format!(" --epoch {}", scope.epoch)).unwrap_or_default();
+        let epoch = catalog.scope.as_ref().map_or_default(|scope| format!(" --epoch {}", scope.epoch));
         let (repairs, next) = (flags.repair_flag(), shlex::try_quote(&next).unwrap_or_default());
         let command = format!("e2d snapshot export --with-deltas{epoch}{repairs} --to={next}");
         note(&format!(

@@ -84,7 +84,7 @@ impl Row {
     /// Formats this row of `e2d snapshot list`: ID, epoch, revision, time taken, database size, stored size, etcd
     /// version and state. A cell is empty if its value is unknown, as for an object without a manifest.
     fn cells(&self) -> [String; 8] {
-        let from_manifest = |field: fn(&Manifest) -> String| self.manifest.as_ref().map(field).unwrap_or_default();
+        let from_manifest = |field: fn(&Manifest) -> String| self.manifest.as_ref().map_or_default(field);
         let stored = match &self.manifest {
             Some(manifest) => Some(manifest.stored.size_bytes),
             None => self.size_bytes,
@@ -104,12 +104,12 @@ impl Row {
         };
 
         [
-            self.id.map(|id| id.to_string().chars().take(super::catalog::SHOWN_DIGITS).collect()).unwrap_or_default(),
+            self.id.map_or_default(|id| id.to_string().chars().take(super::catalog::SHOWN_DIGITS).collect()),
             from_manifest(|manifest| manifest.epoch.to_string()),
-            self.revision().map(|revision| revision.to_string()).unwrap_or_default(),
+            self.revision().map_or_default(|revision| revision.to_string()),
             from_manifest(|manifest| format!("{:.0}", manifest.created_at)),
             from_manifest(|manifest| BinaryBytes(manifest.plain.size_bytes).to_string()),
-            stored.map(|bytes| BinaryBytes(bytes).to_string()).unwrap_or_default(),
+            stored.map_or_default(|bytes| BinaryBytes(bytes).to_string()),
             from_manifest(|manifest| manifest.etcd_version.clone()),
             state,
         ]

@@ -153,7 +153,7 @@ fn render_result(
         Format::Json => json(&Verdict { id: item.snapshot().id, outcome, recorded, drill: report }),
         Format::Table => {
             let sound = if matches!(outcome, Outcome::Sound(_)) { "verified: " } else { "" };
-            let drilled = report.map(render_drill).unwrap_or_default();
+            let drilled = report.map_or_default(render_drill);
             Ok(format!("{}  {sound}{}\n{drilled}", short_id(item.snapshot()), summary(outcome)))
         }
     }

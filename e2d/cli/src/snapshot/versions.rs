@@ -141,7 +141,7 @@ pub(super) async fn show(args: &StoreArgs, site: &SiteConfig, format: Format) ->
         now: now.into(),
         incidents: incidents.into_iter().map(|(incident, before)| Row::new(&incident, before)).collect(),
         omitted_incidents,
-        steps: recovery.as_ref().map(|recovery| steps(args, site, recovery, condition)).unwrap_or_default(),
+        steps: recovery.as_ref().map_or_default(|recovery| steps(args, site, recovery, condition)),
         recovery: recovery.map(State::from),
     };
     print(&match format {

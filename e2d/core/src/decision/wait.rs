@@ -178,7 +178,7 @@ impl fmt::Display for Wait {
                  the same disks can stop them",
             ),
             Self::OtherHistoryLive { live } => {
-                let branch = live.map(|live| format!(" (branch {live})")).unwrap_or_default();
+                let branch = live.map_or_default(|live| format!(" (branch {live})"));
                 write!(f, "another cluster with copies of these disks writes the backups{branch}; this one has none")
             }
             Self::LeadersBranch => {

@@ -108,7 +108,7 @@ fn reconstruct(world: &World, view: &StoreView, id: LineageId) -> Option<Lineage
 
     let base = match world.lineage() {
         Some(saved) if saved.epoch == epoch => saved.clone(),
-        _ => synthesize(id, epoch, newest.map(|snapshot| snapshot.node).unwrap_or_default()),
+        _ => synthesize(id, epoch, newest.map_or_default(|snapshot| snapshot.node)),
     };
 
     // A sealed disk's final snapshot is usable only if the lineage object pins it.

@@ -50,7 +50,7 @@ pub fn consider(world: &World) -> Verdict {
         return Verdict::Idle;
     }
 
-    let requested_to_leave = pending.map(|pending| pending.leaving.as_slice()).unwrap_or_default();
+    let requested_to_leave = pending.map_or_default(|pending| pending.leaving.as_slice());
     let leaving = roster::leaving(world, members, undrained_members.min(world.size()), requested_to_leave);
     if leaving.is_empty() && pending.is_none() {
         return Verdict::Idle;

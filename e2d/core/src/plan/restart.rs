@@ -178,7 +178,7 @@ fn cluster_state_to_save(world: &World) -> Option<SavedClusterState> {
     if members_changed {
         next.lineage = updated_lineage.or(next.lineage);
         // Note the lineage object's version, so that a later start can tell which of the two member lists is newer.
-        next.listed = next.lineage.as_ref().map(Lineage::version).unwrap_or_default();
+        next.listed = next.lineage.as_ref().map_or_default(Lineage::version);
     }
 
     record_peers(world, &mut next);

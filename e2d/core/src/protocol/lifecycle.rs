@@ -197,7 +197,7 @@ fn enough_voters_remain(world: &World, has_successor: bool) -> bool {
 /// Either the stored member list or the last one that etcd reported may be outdated, so both are checked. Both may
 /// also precede the promotion of a learner, which need not have heard of it.
 fn is_needed_for_quorum(world: &World) -> bool {
-    let stored = world.lineage().map(|lineage| lineage.members.as_slice()).unwrap_or_default();
+    let stored = world.lineage().map_or_default(|lineage| lineage.members.as_slice());
     let has_quorum = world.peer_states().any(|(_, peer_state)| peer_state.serves_clients());
 
     let is_needed = |members: &[StoredMember], counts_learners: bool| {

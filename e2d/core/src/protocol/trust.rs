@@ -91,13 +91,13 @@ impl World {
 /// Returns what etcd should get now.
 #[must_use]
 pub fn choose(world: &World) -> Choice {
-    view(world).map(|view| view.choose()).unwrap_or_default()
+    view(world).map_or_default(|view| view.choose())
 }
 
 /// Returns what etcd should start with. Only the start discards certificates that an unheard peer may depend on.
 #[must_use]
 pub fn choose_for_start(world: &World) -> Choice {
-    view(world).map(|view| view.choose_for_start()).unwrap_or_default()
+    view(world).map_or_default(|view| view.choose_for_start())
 }
 
 #[must_use]

@@ -143,7 +143,7 @@ impl SavedClusterState {
     /// Returns the last known members: etcd's list if one was saved, else the lineage object's.
     #[must_use]
     pub fn last_members(&self) -> &[StoredMember] {
-        let recorded = || self.lineage.as_ref().map(|lineage| lineage.members.as_slice()).unwrap_or_default();
+        let recorded = || self.lineage.as_ref().map_or_default(|lineage| lineage.members.as_slice());
         if self.members.is_empty() { recorded() } else { &self.members }
     }
 

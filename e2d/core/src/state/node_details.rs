@@ -90,7 +90,7 @@ impl NodeDetails {
     pub fn decode(payload: &[u8]) -> Self {
         let without_version = payload.get(1..).unwrap_or_default();
         let padded = [without_version, &[0; PADDING_BYTES]].concat();
-        postcard::from_bytes::<(NodeState, Self)>(&padded).map(|(_, details)| details).unwrap_or_default()
+        postcard::from_bytes::<(NodeState, Self)>(&padded).map_or_default(|(_, details)| details)
     }
 }
 

@@ -135,7 +135,7 @@ proptest! {
                 prop_assert!(is_accounted_for(world, member, old.seq), "not gone: {evidence}");
             }
             let source = claim.claim.source.map(|source| source.archive);
-            let view = world.store_view().map(|view| view.archives.as_slice()).unwrap_or_default();
+            let view = world.store_view().map_or_default(|view| view.archives.as_slice());
             let restored = view.iter().find(|snapshot| Some(snapshot.id) == source);
             let verified = view.iter().any(|snapshot| snapshot.verified && snapshot.epoch <= old.epoch);
             let reports_unverified = claim.claim.evidence.iter().any(|line| line.contains("using an unverified snapshot"));

@@ -32,7 +32,7 @@ fn etcd_silence(world: &World, member: MemberId) -> Duration {
 
 /// Returns a member's node ID: from its name, or from the stored member list if it has not started yet.
 fn node_of(world: &World, member: &Member) -> Option<NodeId> {
-    let stored = world.lineage().map(|lineage| lineage.members.as_slice()).unwrap_or_default();
+    let stored = world.lineage().map_or_default(|lineage| lineage.members.as_slice());
     member.node().or_else(|| stored.iter().find(|recorded| recorded.member == member.id)?.node)
 }
 
@@ -122,7 +122,7 @@ proptest! {
             Action::AddLearner { .. } => return Ok(()),
             _ => {}
         }
-        let stored: &[StoredMember] = world.lineage().map(|lineage| lineage.members.as_slice()).unwrap_or_default();
+        let stored: &[StoredMember] = world.lineage().map_or_default(|lineage| lineage.members.as_slice());
         let voters = voters_after(world, &action);
         let outside = voters.iter().filter(|voter| !stored.iter().any(|recorded| recorded.member == voter.id)).count();
         prop_assert!(outside * 2 <= voters.len(), "{action}: {outside} of {} voters are not in the stored member list", voters.len());

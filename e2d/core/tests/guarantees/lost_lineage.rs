@@ -28,7 +28,7 @@ pub(crate) fn lost_lineage(choices: &mut Choices<'_>, size: usize) -> World {
         let peer_state = NodeState { store: StoreState::ArchivesOnly, ..empty_state(n, node(n)) };
         add_peer(&mut world, n, peer_state, Duration::from_secs(30));
     }
-    world.policy.follows = Some(past.lineage).filter(|_| !choices.chance(10));
+    world.policy.follows = (!choices.chance(10)).then_some(past.lineage);
     let shown_for = if choices.chance(20) { choices.age() } else { MINUTE };
     world.store_shows = Some(Seen { value: None, at: world.now - shown_for });
     if choices.chance(20) {

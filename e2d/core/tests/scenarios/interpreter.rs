@@ -443,8 +443,7 @@ fn see_peers(world: &mut World, own: usize, can_gossip: bool, all_hosts: &BTreeM
         world.observe_peer(node, boot.unwrap_or_default(), host.addr(), alive, alive.then_some(world.now));
         if let Some(state) = host.gossiped.clone().filter(|_| alive) {
             world.observe_peer_state(node, state);
-            world
-                .observe_peer_details(node, host.world.as_ref().map(plan::node_state::own_details).unwrap_or_default());
+            world.observe_peer_details(node, host.world.as_ref().map_or_default(plan::node_state::own_details));
         }
         if let Some(copy) = host.disk.recall.lineage.clone().filter(|_| alive) {
             world.observe_lineage_copy(node, copy);
@@ -476,7 +475,7 @@ fn snapshot(world: &World, cluster: &Cluster) -> SnapshotInfo {
         sealed: false,
         id: SnapshotId(Digest::of(&cluster.revision.0.to_be_bytes())),
         lineage: world.state.place.map_or(LineageId(0), |membership| membership.lineage),
-        epoch: world.state.place.map(|membership| membership.epoch).unwrap_or_default(),
+        epoch: world.state.place.map_or_default(|membership| membership.epoch),
         revision: cluster.revision,
         reaches: cluster.revision,
         term: 2,

@@ -363,7 +363,7 @@ mod slow {
         cluster.kill(1)?;
         cluster.kill(2)?;
         let advised = |status: &serde_json::Value, parts: &[&str]| {
-            let lines = status["advice"].as_array().map(Vec::as_slice).unwrap_or_default();
+            let lines = status["advice"].as_array().map_or_default(Vec::as_slice);
             let text: Vec<&str> = lines.iter().filter_map(serde_json::Value::as_str).collect();
             parts.iter().all(|part| text.join("; ").contains(part))
         };

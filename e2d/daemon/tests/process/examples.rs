@@ -28,7 +28,7 @@ const NOT_RUN: &[&str] = &[
 
 /// Lists each command's name and examples.
 fn examples(command: &clap::Command, name: &str) -> Vec<(String, Vec<String>)> {
-    let help = command.get_after_help().map(ToString::to_string).unwrap_or_default();
+    let help = command.get_after_help().map_or_default(ToString::to_string);
     let lines = help.lines().skip_while(|line| !line.starts_with("Example")).filter_map(|line| line.strip_prefix("  "));
     let inner = command.get_subcommands().flat_map(|inner| examples(inner, &format!("{name}-{}", inner.get_name())));
     [(name.to_owned(), lines.map(str::to_owned).collect())].into_iter().chain(inner).collect()

@@ -240,7 +240,7 @@ impl Cluster {
     pub(crate) fn wait_serving(&self, n: usize) -> Result<()> {
         let size = self.nodes.len();
         self.wait_status(n, "the node to serve", |status| {
-            let members = status["members"].as_array().map(Vec::as_slice).unwrap_or_default();
+            let members = status["members"].as_array().map_or_default(Vec::as_slice);
             let all = members.len() == size && members.iter().all(|member| member["present"] != false);
             is_serving(status) && all
         })

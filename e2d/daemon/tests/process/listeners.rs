@@ -156,7 +156,7 @@ async fn admin_api_requires_mutual_tls_and_enforces_roles() -> Result<()> {
     fs_err::write(&file, &previous)?;
     let before = shown.certificates[0].not_after_seconds;
     // Validity has a resolution of one second, so wait for the renewed certificate to get a later expiry.
-    let second = || std::time::UNIX_EPOCH.elapsed().map(|since| since.as_secs()).unwrap_or_default();
+    let second = || std::time::UNIX_EPOCH.elapsed().map_or_default(|since| since.as_secs());
     let now = second();
     wait_until(WAIT_TIMEOUT, "the next second", || Ok(second() > now))?;
     ours.issue_certs("renewed", address, "operate")?;

@@ -2,7 +2,7 @@
 //!
 //! A seed determines the run. Each process has its own clock offset, so no code can rely on comparing times across
 //! processes.
-#![expect(clippy::unwrap_used, reason = "a setup error should fail the test")]
+#![allow(clippy::unwrap_used, reason = "a setup error should fail the test")]
 
 use bytes::Bytes;
 use e2d_core::base::id::{BootId, NodeId};

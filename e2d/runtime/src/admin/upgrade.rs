@@ -41,5 +41,5 @@ fn node(name: String, versions: &Versions) -> UpgradeNode {
 }
 
 fn text(value: Option<impl ToString>) -> String {
-    value.map(|value| value.to_string()).unwrap_or_default()
+    value.map_or_default(|value| value.to_string())
 }

@@ -76,7 +76,7 @@ fn precedence_is_flag_variable_file_default() {
     let name = |flag: Option<&str>, variable: Option<&str>, file: Option<&str>| {
         let flags: Vec<_> = flag.map(|value| ("name", value)).into_iter().collect();
         let variables: Vec<_> = variable.map(|value| ("E2D_NAME", value)).into_iter().collect();
-        let file = file.map(|value| format!("name = {value:?}")).unwrap_or_default();
+        let file = file.map_or_default(|value| format!("name = {value:?}"));
         resolve(&raw_config(&flags, &variables, &file)).unwrap().label.map(|label| label.to_string())
     };
     assert_eq!(name(Some("a"), Some("b"), Some("c")).as_deref(), Some("a"));

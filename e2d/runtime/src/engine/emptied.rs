@@ -62,7 +62,7 @@ impl EmptiedCheck {
     /// Says when the store was emptied, how to recover, and how to start afresh.
     pub(super) fn advice(&mut self, emptied: Emptied, url: &str) -> Vec<String> {
         let quoted = shlex::try_quote(url).unwrap_or_default();
-        let when = emptied.at.map(|time| format!(" at {time:.0}")).unwrap_or_default();
+        let when = emptied.at.map_or_default(|time| format!(" at {time:.0}"));
 
         let recovery = match self.recovery(emptied) {
             Some(Verdict { time, revision: Some(revision), problem: None, .. }) => {

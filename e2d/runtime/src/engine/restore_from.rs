@@ -247,7 +247,6 @@ async fn open_source(settings: &RestoreFrom, site: &SiteConfig) -> Result<KeyedS
 }
 
 /// Selects among the snapshots of a store that has lost its lineage object. They must all be of one lineage.
-#[expect(clippy::result_large_err, reason = "called once, after requests to a store")]
 fn infer_criteria(contents: &Contents, url: &str) -> Result<SelectionCriteria, RestoreFromError> {
     let manifests = || contents.archives.iter().map(|listed| &listed.archive.manifest);
     match (manifests().max_by_key(|manifest| manifest.epoch), contents.unreadable.last()) {

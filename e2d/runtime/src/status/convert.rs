@@ -16,8 +16,8 @@ pub(super) fn lineage(object: &Lineage) -> proto::Lineage {
         state: object.state.to_string(),
         seq: object.seq,
         cluster: object.cluster_id().to_string(),
-        ending: object.ending.as_ref().map(ToString::to_string).unwrap_or_default(),
-        archive: object.pinned.map(|pinned| pinned.archive.to_string()).unwrap_or_default(),
+        ending: object.ending.as_ref().map_or_default(ToString::to_string),
+        archive: object.pinned.map_or_default(|pinned| pinned.archive.to_string()),
         revision: object.pinned.map_or(0, |pinned| pinned.revision.0),
     }
 }

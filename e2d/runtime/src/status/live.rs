@@ -83,7 +83,7 @@ pub(crate) fn collect(daemon: Daemon<'_>, world: &World, report: &Report, metric
         version: env!("CARGO_PKG_VERSION").to_owned(),
         commit: e2d_terminal::version::commit().to_owned(),
         etcd_version: daemon.etcd_version,
-        node: world.node().map(|node| node.to_string()).unwrap_or_default(),
+        node: world.node().map_or_default(|node| node.to_string()),
         name: world.name(),
         phase: lower(&world.state.phase),
         etcd: match world.runs() {
@@ -112,10 +112,10 @@ pub(crate) fn collect(daemon: Daemon<'_>, world: &World, report: &Report, metric
             revision: recovery.revision.map(|revision| revision.0),
         }),
         alarms: alarms(world),
-        resize: world.layout().and_then(|layout| layout.pending.as_ref()).map(ToString::to_string).unwrap_or_default(),
+        resize: world.layout().and_then(|layout| layout.pending.as_ref()).map_or_default(ToString::to_string),
         drained: world.layout().into_iter().flat_map(|layout| &layout.drained).map(ToString::to_string).collect(),
         members_wanted: u32::try_from(world.size()).unwrap_or(u32::MAX),
-        leader: leader.map(|id| id.to_string()).unwrap_or_default(),
+        leader: leader.map_or_default(|id| id.to_string()),
         degraded: daemon.degraded,
         instance: world.me.instance.clone().unwrap_or_default(),
         zone: world.me.zone.clone().unwrap_or_default(),
@@ -308,7 +308,7 @@ fn client_url(world: &World, member: &e2d_core::observe::Member) -> String {
         return world.me.client_url.clone();
     }
     let reported = member.node().and_then(|node| world.peers.get(&node)?.word.as_ref());
-    reported.map(|state| state.client_url.clone()).unwrap_or_default()
+    reported.map_or_default(|state| state.client_url.clone())
 }
 
 /// Lists the gossip peers for the status. If a peer has not gossiped its state yet, only its ID, address and liveness
@@ -316,7 +316,7 @@ fn client_url(world: &World, member: &e2d_core::observe::Member) -> String {
 fn peers(world: &World) -> Vec<Peer> {
     let convert = |(node, peer): (&e2d_core::base::id::NodeId, &e2d_core::observe::Peer)| {
         let reported = peer.word.as_ref();
-        let client_url = reported.map(|state| state.client_url.clone()).unwrap_or_default();
+        let client_url = reported.map_or_default(|state| state.client_url.clone());
         let progress = reported.and_then(|state| state.progress).unwrap_or_default();
         let etcd = match reported.map(|state| &state.etcd) {
             Some(EtcdState::Stopped) => "stopped",
@@ -329,8 +329,8 @@ fn peers(world: &World) -> Vec<Peer> {
             node: node.to_string(),
             address: peer.addr.to_string(),
             alive: peer.alive,
-            name: reported.map(|state| state.name.clone()).unwrap_or_default(),
-            phase: reported.map(|state| lower(&state.phase)).unwrap_or_default(),
+            name: reported.map_or_default(|state| state.name.clone()),
+            phase: reported.map_or_default(|state| lower(&state.phase)),
             etcd: etcd.to_owned(),
             client_url,
             term: progress.term,
@@ -350,7 +350,7 @@ fn peers(world: &World) -> Vec<Peer> {
 fn store(url: String, world: &World, metrics: &Stats) -> Store {
     let error = world.trouble.as_ref().map(|seen| &seen.value);
     let view = world.store.as_ref().map(|seen| &seen.value);
-    let snapshots = view.map(|view| view.archives.as_slice()).unwrap_or_default();
+    let snapshots = view.map_or_default(|view| view.archives.as_slice());
     // Clock skew can make the age negative.
     let age = |taken| u64::try_from(Timestamp::now().duration_since(taken).as_secs()).unwrap_or_default();
     let store = backups::summary(snapshots, world.lineage());
@@ -374,8 +374,8 @@ fn store(url: String, world: &World, metrics: &Stats) -> Store {
 
     Store {
         url,
-        trouble: error.map(ToString::to_string).unwrap_or_default(),
-        reason: error.map(|error| error.code().to_string()).unwrap_or_default(),
+        trouble: error.map_or_default(ToString::to_string),
+        reason: error.map_or_default(|error| error.code().to_string()),
         left_out: metrics.left_out,
         restorable: metrics.restorable,
         // The snapshots that this node cannot open.

@@ -127,7 +127,7 @@ fn read_disk(data_dir: &Utf8Path, store: &Location) -> StatusReply {
     }
 
     StatusReply {
-        node: identity.map(|identity| identity.node.to_string()).unwrap_or_default(),
+        node: identity.map_or_default(|identity| identity.node.to_string()),
         phase: format!("{:?}", state.phase).to_lowercase(),
         lineage: recall.lineage.as_ref().map(convert::lineage),
         pause: recall.lineage.as_ref().and_then(convert::pause),

@@ -38,7 +38,7 @@ struct Pod {
 
 /// Returns the advice that only a Pod of the chart needs.
 pub(super) fn advice(reply: &StatusReply) -> Vec<String> {
-    POD.as_ref().map(|pod| pod.advice(reply)).unwrap_or_default()
+    POD.as_ref().map_or_default(|pod| pod.advice(reply))
 }
 
 impl Pod {

@@ -257,7 +257,7 @@ impl Lines {
         }
 
         if *newest_epoch > 0 {
-            let age = store.newest_age_seconds.map(|age| format!(", taken {} ago", duration(age))).unwrap_or_default();
+            let age = store.newest_age_seconds.map_or_default(|age| format!(", taken {} ago", duration(age)));
             detail(format!("latest snapshot: revision {newest_revision} of epoch {newest_epoch}{age}"));
             if reaches_revision > newest_revision {
                 detail(format!("deltas: up to revision {reaches_revision}"));

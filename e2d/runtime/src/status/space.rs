@@ -176,7 +176,7 @@ impl Disks {
 
     /// Returns nothing while the size of the database is unknown.
     pub(crate) fn current_needs(&self, status: &StatusReply) -> Vec<Need> {
-        Database::of(status).map(|database| self.needs(database)).unwrap_or_default()
+        Database::of(status).map_or_default(|database| self.needs(database))
     }
 
     /// Degrades the daemon while some work would not fit. Returns when the daemon stops publishing its state.

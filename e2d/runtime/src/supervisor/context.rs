@@ -146,7 +146,7 @@ impl Context {
             Engine::new(primary, replica.clone(), config.site.clone(), config.snapshots, state_dir.clone())
         });
         // The engine's conditions and timestamps are the node's.
-        let degraded = engine.as_ref().map(|engine| engine.degraded.clone()).unwrap_or_default();
+        let degraded = engine.as_ref().map_or_default(|engine| engine.degraded.clone());
         let epoch = engine.as_ref().map_or_else(Instant::now, |engine| engine.started);
 
         Ok(Self {

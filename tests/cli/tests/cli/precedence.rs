@@ -11,7 +11,7 @@ use std::path::Path;
 const STOP: &str = "--etcd-arg=stop";
 
 fn run(dir: &Path, flag: Option<&str>, variable: Option<&str>, file: Option<&str>) -> CommandOutput {
-    let lines = file.map(|value| format!("name = {value:?}\n")).unwrap_or_default();
+    let lines = file.map_or_default(|value| format!("name = {value:?}\n"));
     fs::write(dir.join("e2d.toml"), lines).unwrap();
     let flags = flag.map(|value| format!("--name={value}"));
     let arguments = ["run", STOP, "--config=e2d.toml"].into_iter().map(str::to_owned).chain(flags);

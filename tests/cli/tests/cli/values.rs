@@ -115,7 +115,7 @@ const ANY_TEXT: &[&str] = &[
 const ELSEWHERE: &[&str] = &["config", "verbose"];
 
 fn invalid_values(name: &str) -> &'static [&'static str] {
-    WRONG.iter().find(|(key, _)| *key == name).map(|(_, values)| *values).unwrap_or_default()
+    WRONG.iter().find(|(key, _)| *key == name).map_or_default(|(_, values)| *values)
 }
 
 #[test]

@@ -108,7 +108,7 @@ pub(super) fn revision(api: &Api, query: &Query) -> Result<Revision> {
     ensure!(body.len() <= 51_200, "templateBody must have length less than or equal to 51200");
     if let Some((_, url)) = query.get("TemplateURL").split_once("://") {
         let (host, path) = url.split_once('/').context("TemplateURL must be a supported URL.")?;
-        let bucket = host.split_once(".s3.").map(|(bucket, _)| format!("/{bucket}")).unwrap_or_default();
+        let bucket = host.split_once(".s3.").map_or_default(|(bucket, _)| format!("/{bucket}"));
         let object = lock(&api.moto).send("s3", &format!("GET {bucket}/{path}"), "");
         body = object.ok().context("S3 error: The specified key does not exist.")?;
     }

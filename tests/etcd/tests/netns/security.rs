@@ -132,7 +132,7 @@ fn garbage_on_the_gossip_port_uses_bounded_memory() -> Result<()> {
 /// Returns how many peers a node considers alive.
 fn alive_peers(cluster: &Cluster, n: u8) -> Result<usize> {
     let status = wait_for(WAIT_TIMEOUT, "a status", || cluster.status(n))?;
-    let peers = status["peers"].as_array().map(Vec::as_slice).unwrap_or_default();
+    let peers = status["peers"].as_array().map_or_default(Vec::as_slice);
     Ok(peers.iter().filter(|peer| peer["alive"] == true).count())
 }
 

@@ -75,7 +75,7 @@ pub fn on_state_write(sim: &mut Sim, h: usize, state: &State) {
     let intact = ledger::intact_members(sim, disk.cluster, Some(h));
     // A member that was heard recently counts as present, because no node can know otherwise yet.
     let stays = |id: &&MemberId| intact.contains(*id) || (**id != disk.member && was_recently_heard(sim, **id));
-    let voters = newest.map(|newest| newest.applied.voters()).unwrap_or_default();
+    let voters = newest.map_or_default(|newest| newest.applied.voters());
     let (others, voters) = (voters.iter().filter(stays).count(), voters.len());
     // A live epoch counts as having served, unless it has a single member, which knows whether it really has.
     let live = sim.ledger.live.get(&membership.epoch) == Some(&disk.cluster);

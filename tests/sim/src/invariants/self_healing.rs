@@ -66,7 +66,7 @@ fn has_full_membership(sim: &Sim) -> bool {
 fn stored_member_list_is_current(sim: &Sim) -> bool {
     let Some(lineage) = sim.stores.first().and_then(|store| store.lineage()) else { return false };
     let applied = (0..sim.hosts.len()).find_map(|h| sim.serving(h));
-    let listed: Vec<_> = applied.map(|applied| applied.members.keys().copied().collect()).unwrap_or_default();
+    let listed: Vec<_> = applied.map_or_default(|applied| applied.members.keys().copied().collect());
     let mut recorded: Vec<_> = lineage.members.iter().map(|member| member.member).collect();
     recorded.sort();
     lineage.state == LineageState::Live && recorded == listed
@@ -153,7 +153,7 @@ fn lineage_needs_operator(sim: &Sim, lineage: &Lineage) -> Option<String> {
 /// Returns whether neither a survivor's final snapshot nor the restorable backups hold all writes that are in a delta.
 fn has_unresolvable_conflict(sim: &Sim, cluster: ClusterId) -> bool {
     let store = &sim.stores[0];
-    let restorable = store.latest_restorable(cluster, sim.queue.now()).map(|keys| keys.revision).unwrap_or_default();
+    let restorable = store.latest_restorable(cluster, sim.queue.now()).map_or_default(|keys| keys.revision);
     store.snapshots.iter().filter(|snapshot| snapshot.cluster == cluster && snapshot.seen.sealed).any(|snapshot| {
         let (conflict, last_delta) = store.compare(snapshot, Revision(0));
         conflict.is_some() && last_delta > restorable

@@ -154,7 +154,7 @@ impl Mutant {
 /// Lists unreachable members as this disk's former node IDs, which is proof that their data is lost.
 fn treat_unreachable_as_lost(world: &mut World) {
     let alive: Vec<NodeId> = world.live_peers().map(|(node, _)| node).collect();
-    let recorded = world.lineage().map(|lineage| lineage.members.clone()).unwrap_or_default();
+    let recorded = world.lineage().map_or_default(|lineage| lineage.members.clone());
     let unreachable = recorded.iter().filter_map(|member| member.node).filter(|node| !alive.contains(node));
     if let Some(identity) = world.identity.as_mut().filter(|_| world.state.phase == Phase::Empty) {
         identity.former.extend(unreachable);
@@ -310,7 +310,7 @@ fn forget_suspects(world: &mut World, memo: &mut MutantState) {
 
 /// Makes etcd appear to have lost contact with each member that gossip cannot reach.
 fn copy_gossip_failures_to_etcd(world: &mut World) {
-    let listed = world.members().map(<[_]>::to_vec).unwrap_or_default();
+    let listed = world.members().map_or_default(<[_]>::to_vec);
     for member in listed {
         let peer = member.node().and_then(|node| world.peers.get(&node));
         if let Some(heard) = peer.filter(|peer| !peer.alive).and_then(|peer| peer.heard_at) {
@@ -321,7 +321,7 @@ fn copy_gossip_failures_to_etcd(world: &mut World) {
 
 /// Makes gossip appear to have lost contact with each member that etcd cannot reach.
 fn copy_etcd_failures_to_gossip(world: &mut World) {
-    let listed = world.members().map(<[_]>::to_vec).unwrap_or_default();
+    let listed = world.members().map_or_default(<[_]>::to_vec);
     for member in listed {
         let heard = world.etcd.heard.get(&member.id).copied();
         let silent = heard.is_some_and(|heard| world.now.since(heard).as_secs() >= 3);

@@ -82,7 +82,7 @@ impl Store {
         after: Revision,
         moment: Moment,
     ) -> impl DoubleEndedIterator<Item = &SimDelta> {
-        let deltas = self.deltas.get(&cluster).map(Vec::as_slice).unwrap_or_default();
+        let deltas = self.deltas.get(&cluster).map_or_default(Vec::as_slice);
         let first = deltas.partition_point(|delta| delta.last <= after);
 
         let history = self.history(cluster, moment);

@@ -1,7 +1,5 @@
 //! Keeps an emulated AWS account running, to try `control-plane` by hand or for `cargo xtask conformance`.
 
-#![expect(clippy::print_stdout, reason = "this binary's output is for the terminal")]
-
 use anyhow::{Result, bail};
 use e2d_tests_stack::{Account, CLUSTER, Machines};
 use tokio::signal::unix::{SignalKind, signal};

@@ -38,7 +38,7 @@ pub(super) fn problems(components: &Components) -> Vec<String> {
 pub(super) fn warnings(components: &Components) -> Vec<String> {
     let scheduler = components.scheduler();
     let config_flag = flags::entries(scheduler.flags).find(|(name, _)| *name == "config");
-    let path = config_flag.map(|(_, items)| items.concat()).unwrap_or_default();
+    let path = config_flag.map_or_default(|(_, items)| items.concat());
     let Some(name) = path.strip_prefix(&format!("{FILES_DIR}/scheduler/")) else { return Vec::new() };
     let Some(text) = scheduler.files.get(name) else { return Vec::new() };
 

@@ -47,7 +47,7 @@ fn table<'a>(last_heading: &str, rows: impl ExactSizeIterator<Item = (&'a Releas
     for (disk, last_cell) in rows {
         table.row([
             disk.id.clone(),
-            disk.size_gib.map(|size| format!("{size} GiB")).unwrap_or_default(),
+            disk.size_gib.map_or_default(|size| format!("{size} GiB")),
             disk.age_seconds.map_or_else(|| "unknown".into(), age),
             disk.claim.clone().unwrap_or_default(),
             last_cell,

@@ -86,7 +86,7 @@ fn no_instance(controller: &Controller) -> Problem {
         let message = format!("group {group} has a desired capacity of 0");
         return Problem::new(Code::ControllerMissing, message, "run `control-plane resume`");
     }
-    let cause = controller.launch_failure.as_ref().map(|failure| format!(": {failure}")).unwrap_or_default();
+    let cause = controller.launch_failure.as_ref().map_or_default(|failure| format!(": {failure}"));
     let message = format!("group {group} has not launched an instance{cause}");
     let problem = Problem::new(Code::ControllerMissing, message, activities(group));
     let is_launching = cause.is_empty() && controller.group.instances.is_empty() && scaling(&controller.group).is_ok();
@@ -170,7 +170,7 @@ pub(super) fn launched(node_group: &NodeGroup, count: usize, wanted: i32) -> Res
     if count >= usize::try_from(wanted).unwrap_or_default() {
         return Ok(());
     }
-    let cause = node_group.launch_failure.as_ref().map(|failure| format!(": {failure}")).unwrap_or_default();
+    let cause = node_group.launch_failure.as_ref().map_or_default(|failure| format!(": {failure}"));
     let message = format!("node group {} has launched {count} of {wanted} workers{cause}", node_group.name);
     Err(Problem::new(Code::WorkerNotReady, message, activities(&node_group.group)))
 }

@@ -37,7 +37,7 @@ fn summarize(node: Node) -> world::Node {
         instance: provider.and_then(|path| path.rsplit('/').next()).map(str::to_owned),
         zone: provider.and_then(|path| path.rsplit('/').nth(1)).map(str::to_owned),
         addresses: status.addresses.iter().flatten().filter_map(|one| one.address.parse().ok()).collect(),
-        version: status.node_info.map(|info| info.kubelet_version).unwrap_or_default(),
+        version: status.node_info.map_or_default(|info| info.kubelet_version),
         is_ready: status.conditions.iter().flatten().any(|one| one.type_ == "Ready" && one.status == "True"),
         is_controller,
         has_volumes: status.volumes_attached.is_some_and(|volumes| !volumes.is_empty()),

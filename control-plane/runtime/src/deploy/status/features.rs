@@ -138,9 +138,9 @@ impl FeatureStatus {
                 name.clone(),
                 size.to_string(),
                 workers.to_string(),
-                ready.map(|ready| ready.to_string()).unwrap_or_default(),
+                ready.map_or_default(|ready| ready.to_string()),
                 outdated.to_string(),
-                size_after_resume.map(|size| size.to_string()).unwrap_or_default(),
+                size_after_resume.map_or_default(|size| size.to_string()),
             ]);
         }
         write!(f, "\n{}", table.text())

@@ -169,7 +169,7 @@ fn heading(request: &Request, desired: &Desired) -> Vec<String> {
 fn describe_node_group(group: &NodeGroup) -> String {
     let NodeGroup { name, min_size, max_size, rootfs_size_gb, .. } = group;
     let (types, market) = (group.instance_types.join(" or "), if group.spot { ", Spot" } else { "" });
-    let image = group.ami_id.as_ref().map(|id| format!(", {id}")).unwrap_or_default();
+    let image = group.ami_id.as_ref().map_or_default(|id| format!(", {id}"));
     format!("{name}: {min_size} to {max_size} x {types}, {rootfs_size_gb} GiB{market}{image}")
 }
 

@@ -83,8 +83,7 @@ pub async fn wait_for_api(deployed: &Deployed, admin: &Admin, timeout: Duration)
         }
 
         // Prefer the hint of an up-to-date controller.
-        let hint =
-            waiting.iter().min_by_key(|one| one.is_outdated).map(|one| one.hint(api_access_cidrs)).unwrap_or_default();
+        let hint = waiting.iter().min_by_key(|one| one.is_outdated).map_or_default(|one| one.hint(api_access_cidrs));
         let unreachable_error = |message: String| Code::ApiUnreachable.error(message).hint(&hint).exit(Exit::TryAgain);
         let stays_unreachable = unreachable_since.is_some_and(|since| since.elapsed() >= MIN_UNREACHABLE_TIME);
         if stays_unreachable && all_had_time_to_start(deployed, &waiting).await {

@@ -51,7 +51,7 @@ impl Kube {
     /// Returns `null` for a status in `tolerated`.
     async fn send(&self, method: Method, path: &str, body: Option<&Value>, tolerated: &[u16]) -> Result<Value> {
         let format = if method == Method::PATCH { "application/merge-patch+json" } else { "application/json" };
-        let body = body.map(Value::to_string).unwrap_or_default();
+        let body = body.map_or_default(Value::to_string);
         let request = Request::builder().method(&method).uri(path).header("content-type", format);
 
         match Box::pin(self.0.request(request.body(body.into_bytes())?)).await {

@@ -80,7 +80,7 @@ pub(in crate::undo) async fn send(
     let request = http::Request::builder().method(method).uri(url);
     let request = request.header(CONTENT_TYPE, format).header(ACCEPT, "application/json");
 
-    let body = body.map(Value::to_string).unwrap_or_default();
+    let body = body.map_or_default(Value::to_string);
     match cluster.api.request(request.body(body.into_bytes())?).await {
         Ok(answer) => Ok(Ok(answer)),
         Err(kube::Error::Api(status)) => Ok(Err(status)),
@@ -113,7 +113,7 @@ pub(in crate::undo) fn rejection(name: &Name, status: &Status) -> String {
 /// Returns an object's URL path.
 pub(in crate::undo) fn path(name: &Name, api_version: &str) -> String {
     let root = if api_version.contains('/') { "apis" } else { "api" };
-    let scope = name.namespace.as_ref().map(|namespace| format!("namespaces/{namespace}/")).unwrap_or_default();
+    let scope = name.namespace.as_ref().map_or_default(|namespace| format!("namespaces/{namespace}/"));
     let plural = name.resource.split('.').next().unwrap_or_default();
 
     // The name of a role can hold almost any character.

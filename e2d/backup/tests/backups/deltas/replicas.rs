@@ -88,7 +88,7 @@ impl Stores {
         let (KeyedStore { store, keys }, database) = (&self.route.replica, base());
         replay_to(store, keys, &database, self.at(offset).0).await.unwrap();
         let found: Vec<Record> = open(&database.path).since(self.at(1)).unwrap().map(Result::unwrap).collect();
-        assert!(found == self.delta(0, offset).records);
+        assert_eq!(found, self.delta(0, offset).records);
         assert!(open(&database.path).facts().unwrap().leases >= 4);
     }
 

@@ -175,7 +175,7 @@ pub(crate) fn backed_up(view: &StoreView, lineage: &Lineage) -> Option<Revision>
 
 /// Returns the members that the request in the lineage object declares lost.
 pub(crate) fn declared_lost(lineage: &Lineage) -> &[MemberId] {
-    lineage.ending.as_ref().map(|request| request.lost.as_slice()).unwrap_or_default()
+    lineage.ending.as_ref().map_or_default(|request| request.lost.as_slice())
 }
 
 fn last_poll<'a>(world: &'a World, lineage: &Lineage) -> Option<&'a LivenessSeen> {

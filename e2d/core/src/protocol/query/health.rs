@@ -33,7 +33,7 @@ pub(crate) fn no_read_reason(world: &World) -> Reason {
 
 pub(crate) fn voters(world: &World) -> impl Iterator<Item = &StoredMember> {
     // etcd's own list is the newer one, but only while etcd answers.
-    let recorded = world.lineage().map(|lineage| lineage.members.as_slice()).unwrap_or_default();
+    let recorded = world.lineage().map_or_default(|lineage| lineage.members.as_slice());
     let members = if world.serves() { world.recall.last_members() } else { recorded };
     members.iter().filter(|member| !member.learner)
 }

@@ -61,7 +61,7 @@ pub fn own_state(world: &World) -> NodeState {
         mounted: world.me.mounted,
         instance: world.me.instance.clone(),
         zone: world.me.zone.clone(),
-        former: world.identity.as_ref().map(|identity| identity.former.clone()).unwrap_or_default(),
+        former: world.identity.as_ref().map_or_default(|identity| identity.former.clone()),
         phase: world.state.phase,
         place: world.state.place,
         start: world.state.start,

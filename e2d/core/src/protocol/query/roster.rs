@@ -26,7 +26,7 @@ pub(crate) fn is_draining(world: &World, member: &Member) -> bool {
     let Some(node) = safety::node_of(world, member) else { return false };
     let former = match &world.identity {
         Some(identity) if identity.node == node => identity.former.as_slice(),
-        _ => state_of(world, member).map(|state| state.former.as_slice()).unwrap_or_default(),
+        _ => state_of(world, member).map_or_default(|state| state.former.as_slice()),
     };
     is_drained(world, node, former)
 }

@@ -49,7 +49,7 @@ pub(crate) fn lineage_in(view: &StoreView) -> Option<LineageId> {
 pub(crate) fn disagreement(world: &World) -> Option<(NodeId, LineageId, Duration)> {
     let ours = lineage_in(view_before_start(world)?);
     let polled_at = world.store.as_ref().map_or(world.now, |seen| seen.at);
-    let shown_since = world.store_shows.as_ref().map(|shows| shows.at).unwrap_or_default();
+    let shown_since = world.store_shows.as_ref().map_or_default(|shows| shows.at);
     let others = world.live_peers().filter_map(|(node, peer)| match peer.word.as_ref()?.store {
         StoreState::Lineage(theirs) if ours != Some(theirs) => {
             Some((node, theirs, polled_at.since(peer.store_since.max(shown_since))))

@@ -75,7 +75,7 @@ pub(crate) fn defragment(
         (world.me.client_url.clone(), world.upkeep.archives)
     } else {
         // The default is never used: `check_quorum_without` has refused if any peer has not reported its state.
-        state_of(world, member).map(|state| (state.client_url.clone(), state.archives)).unwrap_or_default()
+        state_of(world, member).map_or_default(|state| (state.client_url.clone(), state.archives))
     };
     // The member would block until its snapshot upload finishes.
     if is_snapshotting {

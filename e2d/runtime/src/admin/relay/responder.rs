@@ -64,7 +64,7 @@ impl Responder {
         let query = Query::parse(query)?;
         let offset = query.offset;
         let part = match self.find_or_start(query) {
-            Ok(running) => running.reply.get().map(|reply| Part::of(reply, offset)).unwrap_or_default(),
+            Ok(running) => running.reply.get().map_or_default(|reply| Part::of(reply, offset)),
             Err(status) => Part::of(&Err(status), 0),
         };
         Some(part.encode_to_vec().into())

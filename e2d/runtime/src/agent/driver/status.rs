@@ -67,7 +67,7 @@ impl Driver {
         };
         let mut status = StatusReply {
             name: self.context.name.clone(),
-            leader: agent.other_writer().map(|writer| writer.name.to_owned()).unwrap_or_default(),
+            leader: agent.other_writer().map_or_default(|writer| writer.name.to_owned()),
             members_wanted: 0,
             advice: self.advice(),
             ..live::collect(daemon, &agent.world, &plan.report, &self.numbers)

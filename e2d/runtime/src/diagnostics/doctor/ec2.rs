@@ -74,7 +74,7 @@ pub(super) async fn run(checks: &mut Checks, config: &RunConfig) -> Vec<SocketAd
 
 /// Records the result of an AWS call as the check of its IAM `action`. Returns the call's value if it succeeded.
 fn record_permission<T>(checks: &mut Checks, action: &str, result: Result<T, Error>) -> Option<T> {
-    checks.result(action, result.as_ref().map(|_| "allowed"), &result.as_ref().err().map(fix).unwrap_or_default());
+    checks.result(action, result.as_ref().map(|_| "allowed"), &result.as_ref().err().map_or_default(fix));
     result.ok()
 }
 

@@ -123,7 +123,7 @@ pub(super) fn certificates(
     }
 
     let expiry = expiries.into_iter().min_by_key(|certificate| certificate.not_after_seconds);
-    checks.ok(NAME, format!("valid until {}", expiry.map(|first| first.not_after).unwrap_or_default()));
+    checks.ok(NAME, format!("valid until {}", expiry.map_or_default(|first| first.not_after)));
 }
 
 pub(super) fn fsync(checks: &mut Checks, data_dir: &Utf8Path) {

@@ -63,7 +63,7 @@ fn report(checks: &mut Checks, name: &str, found: StoreAudit, status: Option<&St
     } else if restorable > Revision(0) {
         let etcd = status.filter(|status| status.serves && reported.is_some());
         let is_behind = etcd.is_some_and(|status| restorable.0 < status.revision && is_catching_up(status));
-        let etcd = etcd.map(|status| format!("; etcd was at revision {}", status.revision)).unwrap_or_default();
+        let etcd = etcd.map_or_default(|status| format!("; etcd was at revision {}", status.revision));
         let unproved = if lacks_checksums { "; unproved, because an older release wrote these backups" } else { "" };
         if let Some(contradiction) = status.filter(|_| reported.is_some()).and_then(contradiction) {
             checks.fail(name, format!("revision {restorable} is not etcd's: {contradiction}"), "see `e2d status`");

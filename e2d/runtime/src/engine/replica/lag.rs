@@ -28,7 +28,7 @@ impl Lag {
 
     /// Returns the time since the replica last had all of etcd's writes, or else since the copying began.
     pub(super) fn get(&self) -> Duration {
-        self.backlog.complete_at().map(|at| self.moment(Instant::now()).since(at)).unwrap_or_default()
+        self.backlog.complete_at().map_or_default(|at| self.moment(Instant::now()).since(at))
     }
 
     /// Notes etcd's epoch and revision while this node copies; `None` if etcd is stopped.

@@ -64,7 +64,7 @@ impl CertificatesInUse {
                 "failed to reload certificate; keeping the previous one"
             );
 
-            let hint = hint.map(|hint| format!("; {hint}")).unwrap_or_default();
+            let hint = hint.map_or_default(|hint| format!("; {hint}"));
             self.state().refusal = Some(format!("the previous certificates stay in use: {error}{hint}"));
         }
     }

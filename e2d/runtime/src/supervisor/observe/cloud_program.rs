@@ -135,7 +135,7 @@ async fn invoke(program: &Utf8Path, names: &[&str]) -> Result<String, CloudError
         return Ok(answer);
     }
     let stderr = tokio::time::timeout(STDERR_TIMEOUT, stderr).await.ok().and_then(Result::ok).unwrap_or_default();
-    Err(CloudError::Failed(status, cause(&stderr).map(|cause| format!(": {cause}")).unwrap_or_default()))
+    Err(CloudError::Failed(status, cause(&stderr).map_or_default(|cause| format!(": {cause}"))))
 }
 
 /// Returns the start of stderr. The rest is drained, so that the program does not block.

@@ -13,7 +13,7 @@ type Setting = (&'static str, fn(&Context) -> String);
 /// The settings that decide what is backed up. Peers compare them by position, so only append to this list. Master keys
 /// are not among them, because they differ during a rotation.
 const BACKUP_SETTINGS: [Setting; 4] = [
-    ("--snapshot-replica-url", |context| context.replica.as_ref().map(|replica| replica.url()).unwrap_or_default()),
+    ("--snapshot-replica-url", |context| context.replica.as_ref().map_or_default(|replica| replica.url())),
     ("--snapshot-interval", |context| context.config.snapshots.interval.as_millis().to_string()),
     ("--delta-interval", |context| context.config.snapshots.delta_interval.as_millis().to_string()),
     ("backup encryption", |context| context.backup_keys.encrypts().to_string()),

@@ -222,7 +222,7 @@ impl Reconciler {
             store_url: context.store.as_ref().map(|store| store.describe()),
             replica: context.replica.as_ref().map(|replica| replica.status()),
             degraded: context.degraded.conditions(),
-            certificates: context.certificates.as_ref().map(CertificatesInUse::expiries).unwrap_or_default(),
+            certificates: context.certificates.as_ref().map_or_default(CertificatesInUse::expiries),
             advice,
             blocked,
             waits: &self.steps.waits,

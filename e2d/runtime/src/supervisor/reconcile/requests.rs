@@ -229,7 +229,7 @@ impl Reconciler {
     /// Replies to a finished leadership transfer.
     pub(super) fn on_leader_moved(&mut self, request: Request, successor: MemberId, outcome: Result<(), String>) {
         let listed = self.world.members().unwrap_or_default().iter().find(|member| member.id == successor);
-        let name = listed.map(|member| member.name.clone()).unwrap_or_default();
+        let name = listed.map_or_default(|member| member.name.clone());
         let answer = outcome.map(|()| Reply::Leader { moved: true, member: successor, name });
         self.reply(
             request,

@@ -1,7 +1,5 @@
 //! Runs e2d in the test cloud, interactively or for benchmarks.
 
-#![expect(clippy::print_stdout, reason = "this binary's output is for the terminal")]
-
 mod cost;
 mod recovery;
 mod up;

@@ -1,5 +1,4 @@
 //! Benchmarks of node and service DNS, started by `cargo xtask bench`. `docs/reference/benchmarks.md` has the method.
-#![expect(clippy::print_stdout, reason = "the results go to standard output")]
 
 mod api_server;
 mod simulation;

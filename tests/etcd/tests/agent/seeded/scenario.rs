@@ -63,7 +63,6 @@ pub(super) struct Scenario {
 }
 
 impl Scenario {
-    #[expect(clippy::print_stderr, reason = "a failed test shows its schedule")]
     pub(super) fn run(seed: u64, endpoints: Endpoints) -> Result<()> {
         let cluster = Setup::new("seeded", 3).plain()?;
         let mut scenario = Self { cluster, endpoints, oracle: Oracle::default(), workload: Workload::new(seed) };

@@ -63,7 +63,6 @@ impl Nemesis {
     }
 
     /// Injects each fault once, in a random order, before it repeats any.
-    #[expect(clippy::print_stderr, reason = "a failure shows the rounds that led to it")]
     pub(super) fn run(mut self, faults: &[Fault], rounds: u64) -> Result<()> {
         self.write()?;
         wait_until_restorable(&self.site)?;
@@ -295,7 +294,7 @@ impl Nemesis {
         let older = Parts::locate()?.last_release()?.join("e2d");
         check_restore_by(&self.site, &older)?;
 
-        let older = Some(older).filter(|_| self.site.has_forked().is_ok_and(|has_forked| !has_forked));
+        let older = self.site.has_forked().is_ok_and(|has_forked| !has_forked).then_some(older);
         let count = self.rng.random_range(1..=self.layout.size);
         for binary in [older, None] {
             for n in 1..=count {

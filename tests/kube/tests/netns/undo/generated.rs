@@ -134,7 +134,7 @@ impl Application {
         }
 
         let find = |manifest| objects.iter().find(|object| reference(object) == reference(manifest)).cloned();
-        Ok(self.manifests.iter().map(|manifest| find(manifest).map(content).unwrap_or_default()).collect())
+        Ok(self.manifests.iter().map(|manifest| find(manifest).map_or_default(content)).collect())
     }
 
     fn revision(&self) -> Result<i64> {
@@ -269,8 +269,7 @@ impl Application {
         let is_named = |manifest: &Value| {
             let (kind, name) = reference(manifest)
                 .split_once('/')
-                .map(|(kind, name)| (kind.to_owned(), format!("/{name}")))
-                .unwrap_or_default();
+                .map_or_default(|(kind, name)| (kind.to_owned(), format!("/{name}")));
             output
                 .lines()
                 .filter(is_caveat)

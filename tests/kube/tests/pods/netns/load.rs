@@ -96,7 +96,6 @@ impl<'a> Load<'a> {
     }
 
     /// Like [`Self::check_no_loss`], but allows the loss of the writes just before `final_write`, after which etcd was killed.
-    #[expect(clippy::print_stderr, reason = "the test's log has the measured loss")]
     pub(super) fn check_loss_after_kill(&self, final_write: Ack) -> Result<()> {
         let acks = self.history().acks();
         let lost = lost_writes(&acks, PREFIX, self.stored_keys()?.split_whitespace());

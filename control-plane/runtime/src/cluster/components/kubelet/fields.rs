@@ -78,7 +78,7 @@ pub(super) fn problem(name: &str, value: &Value) -> Option<String> {
     let row = FIELDS.iter().find(|(_, names)| names.split_whitespace().any(|known| known == name));
     let Some((kind, _)) = row else {
         let known = FIELDS.iter().flat_map(|(_, names)| names.split_whitespace());
-        let suggestion = nearest(name, known).map(|meant| format!("; did you mean `{meant}`?")).unwrap_or_default();
+        let suggestion = nearest(name, known).map_or_default(|meant| format!("; did you mean `{meant}`?"));
         return Some(format!("is not a field of Kubernetes 1.37's kubelet, which ignores it{suggestion}"));
     };
 

@@ -32,7 +32,7 @@ pub(in crate::deploy::maintenance) fn pause(world: &World, force: bool, dry_run:
     }
     let Some(controller) = world.find(&EtcdState::Serving) else {
         let cause = world.controllers.iter().find_map(|controller| health::voter(controller).err());
-        let message = format!("no etcd member is serving; {}", cause.map(|cause| cause.message).unwrap_or_default());
+        let message = format!("no etcd member is serving; {}", cause.map_or_default(|cause| cause.message));
         return Err(Problem::new(Code::ControllerUnhealthy, message, "see `control-plane status`"));
     };
     Ok(Step::Apply(Action::PauseEtcd { through: controller.address, force, dry_run }))

@@ -71,7 +71,7 @@ impl Difference {
     pub(super) fn between(old: Option<&Content>, new: Option<&Content>) -> Self {
         let sides = [old, new].into_iter().flatten();
         if sides.clone().any(Content::needs_lines) && sides.clone().all(|side| !side.lines().is_empty()) {
-            let [before, after] = [old, new].map(|side| side.map(Content::lines).unwrap_or_default());
+            let [before, after] = [old, new].map(|side| side.map_or_default(Content::lines));
             let only_in = |lines: &[String], other: &[String]| -> Vec<String> {
                 lines.iter().filter(|line| !other.contains(line)).map(|line| redact(line)).collect()
             };

@@ -150,7 +150,7 @@ fn of_resource(
         settings.push((path, setting));
     }
 
-    let boot_settings = script.map(|script| user_data::decode(&text(&script), scripts)).unwrap_or_default();
+    let boot_settings = script.map_or_default(|script| user_data::decode(&text(&script), scripts));
     for (name, content) in boot_settings {
         let setting = Setting { roll: machines_to_replace.clone(), ..Setting::new(content) };
         settings.push((format!("UserData.{name}"), name_in_user_data(&name, setting, node_group.as_deref())));

@@ -112,7 +112,7 @@ impl World {
 impl Fleet {
     /// The architecture of the instance types to recommend in a hint.
     pub(super) fn architecture(&self) -> Architecture {
-        self.types.first().map(|name| Architecture::of_instance_type(name)).unwrap_or_default()
+        self.types.first().map_or_default(|name| Architecture::of_instance_type(name))
     }
 
     /// The vCPU quota of the preferred instance type.

@@ -83,7 +83,7 @@ async fn describe_waits(
             let (status, hint) = match wait {
                 Wait::Launch(count) => {
                     let cause = deployed.target.aws.launch_failure(&group.name).await?;
-                    let cause = cause.map(|cause| format!(" ({cause})")).unwrap_or_default();
+                    let cause = cause.map_or_default(|cause| format!(" ({cause})"));
                     let status = format!("node group {name} needs {count} more instances to reach `min_size`{cause}");
                     (status, activities(&group.name))
                 }

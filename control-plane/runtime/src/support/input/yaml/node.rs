@@ -58,7 +58,7 @@ impl Node {
                 Event::MappingEnd { .. } => {
                     let (line, anchor, items) = open_collections.pop().unwrap_or_default();
                     // A mapping's children alternate between keys and values.
-                    let pairs = items.chunks_exact(2).map(|pair| (pair[0].clone(), pair[1].clone()));
+                    let pairs = items.as_chunks::<2>().0.iter().map(|[key, value]| (key.clone(), value.clone()));
                     (anchor, Self::new(line, Content::Mapping(pairs.collect())))
                 }
                 _ => continue,

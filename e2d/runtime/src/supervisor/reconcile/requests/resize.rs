@@ -27,7 +27,7 @@ pub(super) fn validate(
         voters: count(preview.voters),
         spares: nodes(&preview.spares),
         leaving: nodes(&preview.leaving),
-        drained: preview.drained.map(|id| id.to_string()).unwrap_or_default(),
+        drained: preview.drained.map_or_default(|id| id.to_string()),
     };
     Ok((reply, write.filter(|_| !dry_run)))
 }
