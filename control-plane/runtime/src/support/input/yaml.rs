@@ -46,9 +46,6 @@ fn deserialize<T: DeserializeOwned>(text: &str) -> Result<T, Error> {
     let mut options = Options::default();
     // `Node` decides about these: `1e999` is a string to kubectl, and `.inf` an error.
     options.non_finite_float_policy = NonFiniteFloatPolicy::AsString;
-    // Released cluster files may have these, such as `min_size: "3"`.
-    options.coerce_quoted_scalars = true;
-    options.reject_tagged_field_names = false;
     serde_saphyr::from_str_with_options(text, options)
 }
 

@@ -35,11 +35,9 @@ fn parse_until(text: &str, line: usize, column: usize) -> Option<String> {
         }
 
         let scalar = match &event {
-            Event::Scalar { value: text, .. } if span.start.line() == line => Some(text.to_string()),
-            Event::Scalar { .. } | Event::Alias { .. } | Event::MappingStart { .. } | Event::SequenceStart { .. } => {
-                None
-            }
-            Event::MappingEnd { .. } | Event::SequenceEnd { .. } => {
+            Event::Scalar(text, ..) if span.start.line() == line => Some(text.to_string()),
+            Event::Scalar(..) | Event::Alias(_) | Event::MappingStart(..) | Event::SequenceStart(..) => None,
+            Event::MappingEnd | Event::SequenceEnd => {
                 open.pop();
                 continue;
             }
@@ -54,8 +52,8 @@ fn parse_until(text: &str, line: usize, column: usize) -> Option<String> {
             parent.children += 1;
         }
 
-        let is_mapping = matches!(event, Event::MappingStart { .. });
-        if is_mapping || matches!(event, Event::SequenceStart { .. }) {
+        let is_mapping = matches!(event, Event::MappingStart(..));
+        if is_mapping || matches!(event, Event::SequenceStart(..)) {
             open.push(Collection { is_mapping, ..Collection::default() });
         }
     }

@@ -37,28 +37,28 @@ impl Node {
             let line = span.start.line();
 
             let (anchor, node) = match event {
-                Event::Scalar { value: text, style, anchor_id: anchor, tag, .. } => {
+                Event::Scalar(text, style, anchor, tag) => {
                     let tag =
                         tag.map(|tag| tag.suffix_in_namespace("tag:yaml.org,2002:").unwrap_or_default().into_owned());
-                    let is_plain = matches!(style, ScalarStyle::Plain { .. });
+                    let is_plain = style == ScalarStyle::Plain;
                     (anchor, Self::new(line, Content::Scalar { text: text.into_owned(), is_plain, tag }))
                 }
-                Event::Alias { anchor_id: anchor, .. } => {
+                Event::Alias(anchor) => {
                     let node = anchors.get(&anchor).cloned();
                     (0, node.ok_or_else(|| format!("line {line}: an anchor contains an alias of itself"))?)
                 }
-                Event::SequenceStart { anchor_id: anchor, .. } | Event::MappingStart { anchor_id: anchor, .. } => {
+                Event::SequenceStart(_, anchor, _) | Event::MappingStart(_, anchor, _) => {
                     open_collections.push((line, anchor, Vec::new()));
                     continue;
                 }
-                Event::SequenceEnd { .. } => {
+                Event::SequenceEnd => {
                     let (line, anchor, items) = open_collections.pop().unwrap_or_default();
                     (anchor, Self::new(line, Content::List(items)))
                 }
-                Event::MappingEnd { .. } => {
+                Event::MappingEnd => {
                     let (line, anchor, items) = open_collections.pop().unwrap_or_default();
                     // A mapping's children alternate between keys and values.
-                    let pairs = items.as_chunks::<2>().0.iter().map(|[key, value]| (key.clone(), value.clone()));
+                    let pairs = items.as_chunks().0.iter().map(|[key, value]| (key.clone(), value.clone()));
                     (anchor, Self::new(line, Content::Mapping(pairs.collect())))
                 }
                 _ => continue,
