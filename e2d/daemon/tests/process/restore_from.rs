@@ -69,6 +69,23 @@ fn a_rehearsal_only_reads_the_store_of_a_running_cluster() -> Result<()> {
 }
 
 #[test]
+fn a_snapshot_file_in_a_bucket_is_read_with_the_profile() -> Result<()> {
+    let mut production = Cluster::new("file-source", EtcdVersion::V3_6, 1)?;
+    let server = production.use_s3_store()?;
+    production.serve_with(&["--drill-interval=0"])?;
+    put(&production, "k", "saved")?;
+    production.sh(0, &format!("etcdctl --endpoints {}:2379 snapshot save store/saved.db", production.address(0)))?;
+
+    let mut copy = Cluster::new("file-copy", EtcdVersion::V3_6, 1)?;
+    set_profile(&mut copy, &server.endpoint())?;
+    copy.serve_with(&["--restore-from=s3://store/saved.db", "--restore-from-profile=other"])?;
+
+    assert_eq!(copy.value(0, "k")?, "saved");
+    copy.finish(&base_log_gate())?;
+    production.finish(&base_log_gate())
+}
+
+#[test]
 fn a_restore_from_a_replica_keeps_authentication_on() -> Result<()> {
     let mut source = Cluster::new("clone-auth-source", EtcdVersion::V3_6, 1)?;
     set_password(&mut source, "made-up password")?;

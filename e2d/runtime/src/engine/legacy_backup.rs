@@ -2,8 +2,8 @@
 //!
 //! Shared by the CLI and the daemon. Callers decide whether an import is safe.
 
-use crate::config::EtcdAuth;
 use crate::config::store::Location;
+use crate::config::{EtcdAuth, StoreAccess};
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_aws::{AwsOptions, S3Store};
 use e2d_backup::keys::Keys;
@@ -117,15 +117,22 @@ pub async fn open_source(text: &str, login: &AwsOptions) -> Result<ImportSource,
 }
 
 /// Opens a location that is one file or object. Returns `None` for a directory or a prefix, and if it cannot be read.
-pub(crate) async fn open_single(location: &Location, login: &AwsOptions) -> Option<ImportSource> {
-    if let Location::Directory(path) = location {
+pub(crate) async fn open_single(access: &StoreAccess) -> Option<ImportSource> {
+    if let Location::Directory(path) = &access.url {
         let file = tokio::fs::File::open(path).await.ok().filter(|_| path.is_file())?;
         return Some(ImportSource { name: path.to_string(), body: Box::new(file) });
     }
 
-    let url = location.to_string();
+    let url = access.url.to_string();
     let (parent, name) = url.trim_end_matches('/').rsplit_once('/')?;
-    let backups = open_store(&Location::parse(parent).ok()?, login).ok()?;
+    let parent = StoreAccess { url: Location::parse(parent).ok()?, ..access.clone() };
+    let prefix = match &parent.url {
+        Location::S3(bucket) => bucket.prefix(),
+        Location::Cloud(url) => url.prefix(),
+        Location::Directory(_) | Location::None => return None,
+    };
+
+    let backups = LegacyStore::bucket(crate::store::connect(&parent).ok()??, prefix);
     let key = Key::new(name).ok()?;
 
     let download = backups.open(&key).await.ok()?;

@@ -116,7 +116,7 @@ pub(crate) async fn open_file(settings: &RestoreFrom) -> Option<ImportSource> {
     if settings.as_of.is_some() || !matches!(settings.point, RestorePoint::Latest) {
         return None;
     }
-    legacy_backup::open_single(&settings.access.url, &settings.access.aws).await
+    legacy_backup::open_single(&settings.access).await
 }
 
 /// The backup to import.
