@@ -75,7 +75,7 @@ impl<'a> Run<'a> {
     #[must_use]
     pub fn output(&self) -> CommandOutput {
         let mut command = Command::new(binary());
-        command.env_clear().current_dir(self.dir).args(&self.arguments);
+        command.env_clear().env("AWS_EC2_METADATA_DISABLED", "true").current_dir(self.dir).args(&self.arguments);
         command.envs(self.variables.iter().map(|(name, value)| (name, value)));
         command.timeout(std::time::Duration::from_secs(30));
         command.output().expect("e2d could not be run").into()

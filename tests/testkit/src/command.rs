@@ -17,10 +17,13 @@ pub fn capture(command: &mut Command) -> Result<[String; 2]> {
 }
 
 /// Removes the test's own `E2D_*` variables from a command's environment, because e2d would read them as settings.
+///
+/// Also keeps it from asking the instance metadata service of the machine that runs the tests.
 #[must_use]
 pub fn without_e2d_variables(mut command: Command) -> Command {
     for (name, _) in std::env::vars().filter(|(name, _)| name.starts_with("E2D_")) {
         command.env_remove(name);
     }
+    command.env("AWS_EC2_METADATA_DISABLED", "true");
     command
 }

@@ -166,7 +166,7 @@ impl<'a> Runner<'a> {
         command.env("NEXTEST_TEST_THREADS", (2 * processors + 1).to_string());
 
         command.env("E2D_TEST_PARTS", self.workspace.parts()).env("E2D_TEST_BIN", self.e2d());
-        command.env("E2D_TEST_SOURCE", &self.workspace.root);
+        command.env("E2D_TEST_SOURCE", &self.workspace.root).env("AWS_EC2_METADATA_DISABLED", "true");
         if self.is_frozen {
             command.env("INSTA_WORKSPACE_ROOT", &self.workspace.root).env("INSTA_UPDATE", "no");
         }

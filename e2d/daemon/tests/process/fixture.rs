@@ -290,7 +290,9 @@ impl Cluster {
         let binary = std::path::PathBuf::from(e2d().get_program());
         let path =
             std::env::join_paths([binary.parent().context("the binary has no directory")?, self.bin_dir.as_ref()])?;
-        run_command(Command::new("/bin/sh").args(["-c", &command]).env_clear().env("PATH", path))
+        let mut shell = Command::new("/bin/sh");
+        shell.env_clear().env("PATH", path).env("AWS_EC2_METADATA_DISABLED", "true");
+        run_command(shell.args(["-c", &command]))
     }
 
     /// Gives every node a new address from its next start.
