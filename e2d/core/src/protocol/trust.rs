@@ -7,7 +7,7 @@
 //! 2. Once all trust the new CA, each serves its new certificates.
 //! 3. If the CA file lacks the old CA, each member restarts without it.
 //!
-//! No phase is stored. Each node derives its part from its files and from what its peers gossip, in [`rules`].
+//! No phase is stored. Each node derives its part from its files and from what its peers gossip, in `rules`.
 
 mod rules;
 #[cfg(test)]

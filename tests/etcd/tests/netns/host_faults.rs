@@ -384,6 +384,8 @@ mod smoke {
         cluster.set_certificate_fault("server", CertificateFault::Valid)?;
         cluster.start(1)?;
         cluster.wait_healthy("with valid certificates")?;
-        cluster.finish(&log_gate().allow(warning, "the server certificate has another machine's SAN"))
+        cluster.finish(
+            &log_gate().allow("certificate needs attention", "the server certificate has another machine's SAN"),
+        )
     }
 }
