@@ -94,6 +94,7 @@ pub(crate) fn failures(workspace: &Workspace) -> Result<Vec<&'static str>> {
     record("test tiers", Ok(tiers::check(&tree)));
     record("test paths", Ok(test_paths::check(&tree)));
     record("shellcheck", linters::shellcheck(workspace, &tree));
+    record("gofmt", linters::gofmt(workspace, &tree));
     record("workflows", workflows::check(workspace, &tree));
     record("ruff", python::ruff(workspace, &tree));
     record("mypy", python::mypy(workspace, &tree));

@@ -5,6 +5,7 @@
 //! directory.
 
 mod base_layer;
+mod cert_manager;
 mod conda;
 mod debian;
 mod etcd;
@@ -99,6 +100,7 @@ pub(crate) enum Part {
     AwsLoadBalancerController,
     Helm,
     Kwok,
+    CertManager,
     SealedSecrets,
     KubeProxy,
     Coredns,
@@ -243,6 +245,7 @@ pub(crate) fn install(workspace: &Workspace, part: Part) -> Result<Installed> {
         Part::PodIdentityWebhook => {
             built("pod-identity-webhook", "github.com/aws/amazon-eks-pod-identity-webhook", "called by tests, in a Pod")
         }
+        Part::CertManager => cert_manager::install(workspace),
         Part::Kwok => built("kwok", "sigs.k8s.io/kwok/cmd/kwok", "called by tests, as kubelets"),
         Part::AwsLoadBalancerController => {
             let package = "sigs.k8s.io/aws-load-balancer-controller/v3";

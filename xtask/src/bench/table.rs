@@ -127,6 +127,11 @@ pub(super) const BENCHMARKS: &[Benchmark] = &[
         "certificate_renewal_fails_no_requests watchers_converge_after_a_restore \
         a_bad_setting_stops_the_rollout_at_one_controller",
     ),
+    tests(
+        "corrected-secret",
+        "from a corrected Secret in the Pods to a serving cluster",
+        "recovery_from_a_wrong_secret",
+    ),
     tests("ca-change", "the write gap while three members change their CA", "write_gap_during_a_change_of_ca"),
     tests(
         "api-failover",
@@ -239,7 +244,7 @@ mod tests {
 
     #[test]
     fn tests_in_the_table_exist() {
-        let declarations = git(&["grep", "-h", "^fn ", "tests/kube/tests", "tests/stack/tests"]);
+        let declarations = git(&["grep", "-h", "^ *fn ", "tests/etcd/tests", "tests/kube/tests", "tests/stack/tests"]);
         for benchmark in BENCHMARKS.iter().filter(|benchmark| benchmark.kind == Kind::Tests) {
             for name in benchmark.arguments.split_whitespace() {
                 assert!(declarations.contains(&format!("fn {name}(")), "no test is named {name}");

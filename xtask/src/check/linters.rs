@@ -1,8 +1,9 @@
-//! Runs shellcheck on shell scripts and cfn-lint on CloudFormation templates.
+//! Runs shellcheck on shell scripts, gofmt on Go files and cfn-lint on CloudFormation templates.
 
 use super::tree::{SourceFile, Tree};
 use super::{Finding, run_tool};
 use crate::parts::{self, Part};
+use crate::program::read;
 use crate::workspace::Workspace;
 use anyhow::Result;
 use camino::Utf8Path;
@@ -15,6 +16,12 @@ pub(super) fn shellcheck(workspace: &Workspace, tree: &Tree) -> Result<Vec<Findi
     let shellcheck = parts::install(workspace, Part::Shellcheck)?.path;
     let scripts = tree.files.iter().filter(|file| is_script(file) && !EXEMPT.contains(&file.path.as_str()));
     run_tool(Command::new(shellcheck).args(scripts.map(|file| &file.path)).current_dir(&workspace.root))
+}
+
+pub(super) fn gofmt(workspace: &Workspace, tree: &Tree) -> Result<Vec<Finding>> {
+    let paths = tree.files.iter().map(|file| &file.path).filter(|path| path.extension() == Some("go"));
+    let unformatted = read(Command::new("gofmt").arg("-l").args(paths).current_dir(&workspace.root))?;
+    Ok(unformatted.lines().map(|path| Finding::new(path, format!("is not formatted; run `gofmt -w {path}`"))).collect())
 }
 
 pub(super) fn cfn_lint(workspace: &Workspace, tree: &Tree) -> Result<Vec<Finding>> {

@@ -19,9 +19,10 @@ const OPTIMIZED: &[&str] = &["-trimpath", "-gcflags=all=-dwarf=false"];
 const UNOPTIMIZED: &[&str] = &["-trimpath", "-gcflags=all=-dwarf=false -N -l", "-gcflags=std=-dwarf=false"];
 /// These add-ons are mostly idle in tests and are in no benchmark, but each compiles its own version of client-go.
 /// The VPC CNI and the policy enforcer are optimized, because the suite `kernel` runs them on an emulated CPU.
-const UNOPTIMIZED_MODULES: [&str; 12] = [
+const UNOPTIMIZED_MODULES: [&str; 13] = [
     "aws-iam-authenticator",
     "aws-load-balancer-controller",
+    "cert-manager",
     "csi-attacher",
     "csi-provisioner",
     "csi-resizer",
@@ -115,7 +116,9 @@ fn build_flags(source: &Utf8Path) -> &'static [&'static str] {
 fn build_inputs(go: &str, ldflags: &str, source: &Utf8Path) -> Result<String> {
     let sums = fs_err::read_to_string(source.join("go.sum"))?;
     let modules = fs_err::read_to_string(source.join("go.mod"))?;
-    Ok(format!("{go} {} {ldflags}\n{modules}\n{sums}", build_flags(source).join(" ")))
+    // Most modules only pin another project's program.
+    let main = fs_err::read_to_string(source.join("main.go")).unwrap_or_default();
+    Ok(format!("{go} {} {ldflags}\n{modules}\n{sums}{main}", build_flags(source).join(" ")))
 }
 
 /// Calls `make` unless the directory's stamp file already records the same inputs. The stamp is removed first and

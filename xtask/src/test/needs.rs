@@ -157,6 +157,7 @@ const NEEDS: &[(Need, &[Tests])] = &[
     (Need::Part(Part::Kubernetes), &[KUBEADM, PODS, SERVING, STOCK]),
     (Need::Part(Part::Kubernetes136), &[("e2d-tests-stack::netns", "through_an_upgrade")]),
     (Need::Part(Part::Kubeadm), &[KUBEADM, PODS]),
+    (Need::Part(Part::CertManager), &[("e2d-tests-kube::pods", "slow::cert_manager::")]),
     (Need::Part(Part::Patroni), &[PODS]),
     (Need::Part(Part::Postgresql), &[PODS]),
     (Need::Part(Part::Images), &[STOCK]),

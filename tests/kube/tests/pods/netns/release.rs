@@ -190,6 +190,22 @@ impl<'a> Release<'a> {
         Ok(members.iter().map(|member| member["id"].to_string()).collect())
     }
 
+    /// Returns the CA file of a Secret.
+    pub(super) fn ca_of(&self, secret: &str) -> Result<String> {
+        self.run(&format!(r"kubectl get secret {secret} --output 'jsonpath={{.data.ca\.crt}}' | base64 -d"))
+    }
+
+    /// Waits until the etcd of each member trusts only this CA.
+    pub(super) fn wait_until_trusted(&self, size: usize, ca: &str) -> Result<()> {
+        (0..size).try_for_each(|ordinal| {
+            wait_for(TIMEOUT, "etcd to trust only the new CA", || {
+                let loaded = self.exec(ordinal, "sh -c 'sleep 1; cat $E2D_DATA_DIR/e2d/tls/ca.crt'")?;
+                ensure!(loaded == ca, "etcd-{ordinal} trusts {loaded}");
+                Ok(())
+            })
+        })
+    }
+
     pub(super) fn wait_until_pods_are_gone(&self) -> Result<()> {
         wait_for(TIMEOUT, "the Pods to stop", || {
             let left = self.pod_fields(".metadata.name")?;

@@ -1,5 +1,6 @@
 //! Each test has its own Kubernetes cluster.
 
+mod cert_manager;
 mod copies;
 mod corrections;
 mod day_two;

@@ -108,3 +108,44 @@ fn check_refusals(release: &Release<'_>) -> Result<()> {
     }
     Ok(())
 }
+
+mod benchmarks {
+    use super::*;
+    use std::time::{Duration, Instant};
+
+    /// Prints how long three members take to serve: from their start, and from the arrival of a corrected Secret.
+    #[test]
+    fn recovery_from_a_wrong_secret() -> Result<()> {
+        let cluster = start_cluster()?;
+
+        let baseline = Release::prepare(&cluster, "baseline")?;
+        baseline.install("--set snapshotUrl=${STORE%/}-baseline/")?;
+        wait_for_members(&baseline, "true")?;
+        let after_start = time_until_serving(&baseline)?;
+        baseline.run("helm uninstall etcd --wait")?;
+
+        let release = Release::prepare(&cluster, "shop")?;
+        let correct_key = release.swap_secret_key(WRONG_KEY)?;
+        release.install("")?;
+        wait_for_members(&release, "e2d status --output json | grep SignatureDoesNotMatch")?;
+
+        release.swap_secret_key(&correct_key)?;
+        wait_for_members(&release, "cat /etc/e2d/env/AWS_SECRET_ACCESS_KEY | grep -v ^wrong$")?;
+        let after_correction = time_until_serving(&release)?;
+
+        println!("serving {after_correction:.1?} after the correction, against {after_start:.1?} after a start");
+        cluster.finish()
+    }
+
+    /// Waits until a command succeeds for each member. Only the start of a pipeline runs in the Pod.
+    fn wait_for_members(release: &Release<'_>, command: &str) -> Result<()> {
+        let script = format!("for n in 0 1 2; do kubectl exec etcd-$n -- {command} || exit; done");
+        wait_for(TIMEOUT, command, || release.run(&script).map(drop))
+    }
+
+    fn time_until_serving(release: &Release<'_>) -> Result<Duration> {
+        let started = Instant::now();
+        wait_for(TIMEOUT, "a write", || release.exec(0, "etcdctl --dial-timeout 1s --command-timeout 1s put a b"))?;
+        Ok(started.elapsed())
+    }
+}

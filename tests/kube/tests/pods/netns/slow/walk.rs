@@ -165,15 +165,7 @@ impl Walk<'_> {
         self.release.run(block(GUIDE, "new-ca")?)?;
         wait_for(TIMEOUT, "the new Secret", || self.load.reload_secret())?;
 
-        let expected =
-            self.release.run("kubectl get secret etcd-ca --output 'jsonpath={.data.ca\\.crt}' | base64 -d")?;
-        for ordinal in 0..self.size {
-            wait_for(TIMEOUT, "etcd to trust only the new CA", || {
-                let loaded = self.release.exec(ordinal, "sh -c 'sleep 1; cat $E2D_DATA_DIR/e2d/tls/ca.crt'")?;
-                ensure!(loaded == expected, "etcd-{ordinal} trusts {loaded}");
-                Ok(())
-            })?;
-        }
+        self.release.wait_until_trusted(self.size, &self.release.ca_of("etcd-ca")?)?;
         ensure!(self.release.pod_fields(".metadata.uid")? == pods, "a Pod was replaced");
         Ok(())
     }
