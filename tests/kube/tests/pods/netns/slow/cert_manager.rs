@@ -22,7 +22,10 @@ fn a_client_that_reloads_its_secret_writes_through_two_new_cas() -> Result<()> {
     let restarts = release.pod_fields(RESTARTS)?;
 
     // As with the default lifetimes, both certificates are now due soon after the CA.
-    release.run(&format!("kubectl patch certificate etcd-tls etcd-client --type merge --patch '{}'", short_life()))?;
+    release.run(&format!(
+        "kubectl patch certificate etcd-tls etcd-client --type merge --patch '{}'",
+        frequent_renewal()
+    ))?;
     let load = Load::start(&release, SERVICE_IP)?;
 
     for name in ["first renewal", "second renewal"] {
@@ -36,9 +39,9 @@ fn a_client_that_reloads_its_secret_writes_through_two_new_cas() -> Result<()> {
     cluster.finish()
 }
 
-/// A patch that makes a certificate due every three minutes.
-fn short_life() -> Value {
-    json!({"spec": {"duration": "1h", "renewBefore": "57m"}})
+/// A patch that makes a certificate due every three minutes. One that also expired soon would degrade the members.
+fn frequent_renewal() -> Value {
+    json!({"spec": {"duration": "1000h", "renewBefore": "999h57m"}})
 }
 
 fn start_cert_manager(release: &Release<'_>) -> Result<()> {
@@ -57,7 +60,7 @@ fn start_cert_manager(release: &Release<'_>) -> Result<()> {
         let metadata = json!({"name": name, "namespace": release.namespace});
         json!({"apiVersion": "cert-manager.io/v1", "kind": kind, "metadata": metadata, "spec": spec})
     };
-    let mut ca = short_life()["spec"].take();
+    let mut ca = frequent_renewal()["spec"].take();
     ca["isCA"] = json!(true);
     ca["commonName"] = json!("etcd");
     ca["secretName"] = json!("ca");
