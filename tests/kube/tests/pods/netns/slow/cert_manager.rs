@@ -8,6 +8,9 @@ use serde_json::{Value, json};
 use std::time::Duration;
 
 const SIZE: usize = 3;
+/// cert-manager's certificates last 2160 hours, so the CA is due every two minutes.
+const CA_RENEW_BEFORE: &str = "2159h58m";
+const LEAF_RENEW_BEFORE: &str = "2159h57m50s";
 const RESTARTS: &str = ".status.containerStatuses[0].restartCount";
 
 /// S34
@@ -22,10 +25,8 @@ fn a_client_that_reloads_its_secret_writes_through_two_new_cas() -> Result<()> {
     let restarts = release.pod_fields(RESTARTS)?;
 
     // As with the default lifetimes, both certificates are now due soon after the CA.
-    release.run(&format!(
-        "kubectl patch certificate etcd-tls etcd-client --type merge --patch '{}'",
-        frequent_renewal()
-    ))?;
+    let patch = json!({"spec": {"renewBefore": LEAF_RENEW_BEFORE}});
+    release.run(&format!("kubectl patch certificate etcd-tls etcd-client --type merge --patch '{patch}'"))?;
     let load = Load::start(&release, SERVICE_IP)?;
 
     for name in ["first renewal", "second renewal"] {
@@ -37,11 +38,6 @@ fn a_client_that_reloads_its_secret_writes_through_two_new_cas() -> Result<()> {
     println!("longest write gap: {:.1?}", longest_gap(load.history().acks().iter().map(|ack| ack.at)));
     drop(load);
     cluster.finish()
-}
-
-/// A patch that makes a certificate due every three minutes. One that also expired soon would degrade the members.
-fn frequent_renewal() -> Value {
-    json!({"spec": {"duration": "1000h", "renewBefore": "999h57m"}})
 }
 
 fn start_cert_manager(release: &Release<'_>) -> Result<()> {
@@ -60,7 +56,7 @@ fn start_cert_manager(release: &Release<'_>) -> Result<()> {
         let metadata = json!({"name": name, "namespace": release.namespace});
         json!({"apiVersion": "cert-manager.io/v1", "kind": kind, "metadata": metadata, "spec": spec})
     };
-    let mut ca = frequent_renewal()["spec"].take();
+    let mut ca = json!({"renewBefore": CA_RENEW_BEFORE});
     ca["isCA"] = json!(true);
     ca["commonName"] = json!("etcd");
     ca["secretName"] = json!("ca");
