@@ -1,5 +1,6 @@
 //! Translates a status for the Helm chart, whose user has values and `kubectl` in place of flags and systemd.
 
+use super::code::Code as StatusCode;
 use crate::config::keys;
 use crate::config::mounted::is_in_chart;
 use crate::proto::StatusReply;
@@ -9,6 +10,9 @@ use std::sync::LazyLock;
 
 /// The source that the chart sets for `restoreFrom=upload`. It never exists, so the members wait.
 const UPLOAD_SOURCE: &str = "/e2d-waits-for-upload";
+
+/// The chart cuts the release's name to this length in the name of its `CronJob`.
+const CRON_JOB_PREFIX_LENGTH: usize = 46;
 
 /// The flags that have a value of their own, or that the chart decides.
 const VALUES: [(&str, &str); 14] = [
@@ -67,8 +71,26 @@ impl Pod {
                 self.kubectl("delete pod POD --ignore-not-found"),
             ));
         }
+        advice.extend(self.renewal(reply));
         advice.extend(values_of_flags(&texts));
         advice
+    }
+
+    /// A Pod's certificates come from a Secret, so `e2d pki renew` cannot replace them.
+    fn renewal(&self, reply: &StatusReply) -> Option<String> {
+        let codes = [StatusCode::CertificateExpiring, StatusCode::CertificateExpired].map(|code| code.to_string());
+        let is_due = reply.health.as_ref().is_some_and(|health| codes.contains(&health.reason));
+
+        let (name, _) = self.label(0).rsplit_once('-')?;
+        let cron_job = format!("{name:.CRON_JOB_PREFIX_LENGTH$}-renew");
+        is_due.then(|| {
+            format!(
+                "in a Pod, renew the Secret instead of running `e2d pki`: with the chart's own CA, run {}; with \
+                 cert-manager, see {}",
+                self.kubectl(&format!("create job renew-$(date +%s) --from cronjob/{cron_job}")),
+                self.kubectl("describe certificates"),
+            )
+        })
     }
 
     fn label(&self, index: usize) -> &str {
@@ -110,6 +132,7 @@ fn values_of_flags(texts: &[&String]) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::proto::Health;
     use crate::status::convert::condition;
 
     fn advice(domain: &str, wait: &str) -> Vec<String> {
@@ -133,6 +156,17 @@ mod tests {
         assert!(advice[0].contains("--snapshot-url comes from the value snapshotUrl"), "{advice:?}");
         assert!(advice[0].contains("--lineage comes from the value env.E2D_LINEAGE"), "{advice:?}");
         assert!(!advice[0].contains("--lost"), "{advice:?}");
+    }
+
+    #[test]
+    fn an_expiring_certificate_is_renewed_with_kubectl() {
+        let pod = Pod { host: "my-etcd-0.my-etcd-headless.shop.svc.cluster.local".into(), resolv_conf: String::new() };
+        let health = Health { reason: "CertificateExpiring".into(), ..Health::default() };
+        let reply = StatusReply { health: Some(health), ..StatusReply::default() };
+
+        let advice = pod.advice(&reply);
+
+        assert!(advice[0].contains("--from cronjob/my-etcd-renew`"), "{advice:?}");
     }
 
     #[test]
