@@ -33,7 +33,7 @@ use crate::code::Code;
 use crate::host::Disks;
 use crate::{Name, Point, Window};
 use anyhow::Result;
-use apply::{collector, rescue};
+use apply::{collector, rescue, slices};
 use check::pin::Pin;
 use check::verify;
 use cluster::Cluster;
@@ -171,6 +171,11 @@ impl<'a> Undo<'a> {
         // A relative time selects other changes in the next run.
         if matches!(self.request.when, When::Times { .. } | When::At(Point::Time(_))) {
             note(&format!("if this is interrupted, finish it with {}", self.confirmation()));
+        }
+
+        // Once the selector is gone, the next run finds nothing to revert.
+        for service in self.plan.steps.iter().filter_map(Step::service) {
+            note(&format!("if this is interrupted, finish it, and then run `{}`", slices::command(service)));
         }
 
         let applied = Box::pin(self.apply()).await;

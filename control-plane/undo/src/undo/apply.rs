@@ -7,7 +7,7 @@ pub(super) mod replace;
 pub(super) mod rescue;
 pub(super) mod revert;
 pub(super) mod sealing;
-mod slices;
+pub(super) mod slices;
 pub(super) mod webhooks;
 
 use super::observe::allocators::{self, NODE_PORTS_KEY, NodePorts};

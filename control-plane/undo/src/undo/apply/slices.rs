@@ -50,11 +50,14 @@ async fn delete_slices(cluster: &Cluster, service: &Name) -> Result<bool> {
     }
 }
 
+/// Returns the command that deletes a Service's slices by hand.
+pub(in crate::undo) fn command(service: &Name) -> String {
+    let namespace = service.namespace.as_deref().unwrap_or_default();
+    format!("kubectl delete endpointslices -n {namespace} -l {}", selector(service))
+}
+
 /// Another run would find nothing to revert, so the hint has the command.
 fn failure(service: &Name, cause: &str) -> anyhow::Error {
-    let namespace = service.namespace.as_deref().unwrap_or_default();
-    let command = format!("kubectl delete endpointslices -n {namespace} -l {}", selector(service));
-
     let error = Code::UndoIncomplete.error(format!("cannot delete the EndpointSlices of {service}: {cause}"));
-    error.hint(format!("run `{command}`, and then this command again")).into()
+    error.hint(format!("run `{}`, and then this command again", command(service))).into()
 }
