@@ -122,6 +122,13 @@ impl Name {
         Some(release)
     }
 
+    /// Returns the record of the Helm revision that follows this one.
+    pub(crate) fn next_helm_record(&self) -> Option<Self> {
+        let release = self.helm_release()?;
+        let number: u64 = self.name.rsplit_once(".v")?.1.parse().ok()?;
+        Some(self.sibling(&self.resource, &format!("{HELM_PREFIX}{release}.v{}", number.checked_add(1)?)))
+    }
+
     /// Returns the arguments that select the object in kubectl and in `undo`.
     pub(crate) fn arguments(&self) -> Vec<String> {
         let mut words = vec![self.argument()];

@@ -67,6 +67,11 @@ impl Inverse {
         self.kept.extend(merge.conflicts.into_iter().chain(merge.kept));
     }
 
+    /// Puts back only the fields that the edits removed, and keeps what they added or changed.
+    pub(crate) fn of_removals(self) -> Self {
+        Self { target: with_removed(self.base.clone(), &self.target), ..self }
+    }
+
     pub(crate) fn apply(&self, live: &Value) -> Merged {
         let mut merge = Merge::default();
         let root = Position::root(&self.entries, entries(live));
@@ -94,6 +99,29 @@ impl Inverse {
     pub(crate) fn is_empty(&self) -> bool {
         self.base == self.target
     }
+}
+
+/// Adds the fields that only `before` has. A list whose length has changed stays, because its items may have moved.
+fn with_removed(after: Value, before: &Value) -> Value {
+    match (after, before) {
+        (Value::Object(mut fields), Value::Object(earlier)) => {
+            for (name, old) in earlier {
+                let field = fields.entry(name).or_insert_with(|| old.clone());
+                *field = with_removed(field.take(), old);
+            }
+            fields.into()
+        }
+        (Value::Array(items), Value::Array(earlier)) if items.len() == earlier.len() => {
+            let restore = |(item, old): (Value, &Value)| if is_part_of(&item, old) { old.clone() } else { item };
+            items.into_iter().zip(earlier).map(restore).collect()
+        }
+        (after, _) => after,
+    }
+}
+
+/// Returns whether `part` differs from `whole` only in the fields that it lacks.
+fn is_part_of(part: &Value, whole: &Value) -> bool {
+    with_removed(part.clone(), whole) == *whole
 }
 
 /// The three values at one position, each of which may be absent.

@@ -37,6 +37,7 @@ pub(super) async fn live(cluster: &Cluster, world: &World) -> Result<Objects> {
     for (name, object) in &world.past {
         names.insert(name.clone());
         names.extend(name.containers());
+        names.extend(name.next_helm_record());
         for owner in object.owners.iter().filter_map(|uid| world.owners.get(uid)) {
             names.insert(owner.clone());
             names.extend(owner.containers());

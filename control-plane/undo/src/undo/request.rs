@@ -33,6 +33,7 @@ pub struct Request {
 #[expect(clippy::struct_excessive_bools, reason = "independent flags")]
 pub(crate) struct Options {
     pub(crate) revert: bool,
+    pub(crate) removed_only: bool,
     pub(crate) delete_created: bool,
     pub(crate) orphan: bool,
     pub(crate) replace: bool,
@@ -96,7 +97,7 @@ impl Request {
             filter: Filter { undone: Some(restored | &removed), ..Filter::default() },
             removed,
             when: When::Revisions(written),
-            options: Options { revert: true, delete_created: true, orphan: false, ..self.options },
+            options: Options { revert: true, removed_only: false, delete_created: true, orphan: false, ..self.options },
             take_back: None,
             commands: self.commands.in_epoch(None),
             ..self.clone()
@@ -140,6 +141,7 @@ impl Request {
 
         let switches = [
             ("--revert", self.options.revert),
+            ("--removed-only", self.options.removed_only),
             ("--delete-created", self.options.delete_created),
             ("--orphan", self.options.orphan),
             ("--replace", self.options.replace),

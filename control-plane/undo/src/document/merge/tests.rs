@@ -164,3 +164,20 @@ fn a_removed_field_that_was_set_again_keeps_its_new_value() {
     assert_eq!(merged.kept, ["spec.x"]);
     assert_eq!(merged.conflicts, [""; 0]);
 }
+
+#[test]
+fn an_inverse_of_removals_keeps_what_the_edit_added_or_changed() {
+    for (before, after, expected) in [
+        (json!({"a": 1, "b": 1}), json!({"b": 2, "c": 2}), json!({"a": 1, "b": 2, "c": 2})),
+        (json!({"a": {"b": 1}}), json!({}), json!({"a": {"b": 1}})),
+        (json!({"l": [{"a": 1, "b": 1}]}), json!({"l": [{"a": 1}]}), json!({"l": [{"a": 1, "b": 1}]})),
+        (json!({"l": [{"a": 1, "b": 1}]}), json!({"l": [{"a": 2}]}), json!({"l": [{"a": 2}]})),
+        (json!({"l": [1]}), json!({"l": [1, 2]}), json!({"l": [1, 2]})),
+    ] {
+        let (before, after) = (json!({"spec": before}), json!({"spec": after}));
+
+        let restored = Inverse::of_edit(before, after.clone()).of_removals().apply(&after);
+
+        assert_eq!(restored.content["spec"], expected, "{after}");
+    }
+}

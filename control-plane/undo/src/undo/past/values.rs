@@ -56,8 +56,14 @@ impl Values {
         self.insert(name, &edited)
     }
 
-    /// Returns what reverts an object: the inverse of its selected edits, or else the way back to its past state.
+    /// Returns what reverts an object, as far as the request asks for that.
     pub(in crate::undo) fn inverse(&self, world: &World, name: &Name) -> Result<Inverse> {
+        let inverse = self.whole_inverse(world, name)?;
+        Ok(if world.options.removed_only { inverse.of_removals() } else { inverse })
+    }
+
+    /// Returns the inverse of an object's selected edits, or else the way back to its past state.
+    fn whole_inverse(&self, world: &World, name: &Name) -> Result<Inverse> {
         let edits = self.edits.get(name).filter(|_| !world.has_successor(name));
         if let Some((last, earlier)) = edits.and_then(|edits| edits.split_last()) {
             let mut inverse =

@@ -112,10 +112,11 @@ fn side_effect(world: &World, name: &Name, verdict: &Verdict) -> Option<&'static
     let live = world.live.get(name)?;
     let is_helm_record = name.helm_release().is_some();
     let is_uninstalling = is_helm_record && live.labels.get("status").is_some_and(|status| status == "uninstalling");
+    let stays = |record: Name| world.live.contains_key(&record) && !world.past.contains_key(&record);
 
     match verdict {
         _ if is_uninstalling => Some("if `helm uninstall` is still running, stop it, or it deletes this record"),
-        Verdict::Replace if is_helm_record => {
+        Verdict::Replace if name.next_helm_record().is_some_and(stays) => {
             Some("delete any later records of the newer release, which Helm would take as current")
         }
         Verdict::Replace if name.resource == "serviceaccounts" => {

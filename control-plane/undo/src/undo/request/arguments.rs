@@ -52,6 +52,9 @@ pub struct Arguments {
     /// Also revert the edited fields, through the API; without a time, the object's last edit
     #[arg(long)]
     revert: bool,
+    /// With --revert, only put back the fields that the edits removed
+    #[arg(long, requires = "revert")]
+    removed_only: bool,
     /// Also remove the objects that were created in the window, except namespaces, CRDs, claims and volumes
     #[arg(long)]
     delete_created: bool,
@@ -128,6 +131,7 @@ impl Arguments {
 
         let options = Options {
             revert: self.revert,
+            removed_only: self.removed_only,
             delete_created: self.delete_created,
             orphan: self.orphan,
             replace: self.replace,

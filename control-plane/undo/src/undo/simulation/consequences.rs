@@ -59,8 +59,14 @@ async fn a_loss_in_another_persons_edit_is_named_with_its_command() {
 
     let warning = outcome.text.lines().find(|line| line.contains("a later edit lost spec.retention"));
     let command = warning.and_then(|warning| warning.split('`').nth(1)).unwrap_or_else(|| panic!("{outcome:#?}"));
-    shop.apply(command).await;
+    let repair = shop.apply(command).await;
+
+    assert!(repair.is_ok(), "{repair:#?}");
     assert_eq!(shop.cluster().field(WIDGET, "/spec/retention"), "30d");
+    assert_eq!(shop.cluster().field(WIDGET, "/metadata/labels/a"), "b", "the colleague's edit was reverted");
+
+    shop.apply(&repair.command("take_back").unwrap()).await;
+    assert_eq!(shop.cluster().field(WIDGET, "/spec/retention"), Value::Null);
 }
 
 #[tokio::test(start_paused = true)]
@@ -269,4 +275,24 @@ async fn an_owned_object_that_an_operator_deletes_later_is_named_with_its_comman
     let command = row.and_then(|row| row.split('`').nth(1)).unwrap_or_else(|| panic!("{outcome:#?}"));
     assert!(shop.apply(command).await.is_ok());
     assert!(!shop.run(&undo).await.text.contains("secrets/login"));
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_replaced_helm_record_warns_only_if_a_later_one_exists() {
+    let record = |number: u8| format!("secrets/shop/sh.helm.release.v1.web.v{number}");
+    let deployed = json!({"metadata": {"labels": {"owner": "helm", "status": "deployed"}}});
+
+    for (newer_records, expects_warning) in [(1, false), (2, true)] {
+        let shop = shop(|cluster| cluster.create("helm", &record(1), deployed.clone()));
+        let window = shop.during(|cluster| cluster.delete(&record(1)));
+        for number in 1..=newer_records {
+            shop.during(|cluster| cluster.create("helm", &record(number), deployed.clone()));
+        }
+
+        let selection = format!("secret/sh.helm.release.v1.web.v1 -n shop --revisions {window}");
+        let preview = shop.run(&format!("{UNDO} {selection} --replace")).await;
+
+        assert_eq!(preview.action(&record(1)), Some("replace"), "{}", preview.text);
+        assert_eq!(preview.text.contains("later records"), expects_warning, "{}", preview.text);
+    }
 }

@@ -4,10 +4,12 @@ use super::{Selection, Selector};
 use crate::Name;
 use crate::change::{self, Cause, damage};
 use crate::commands::Window;
+use crate::document::{self, Inverse};
 use crate::timeline::{Edit, Timeline};
 use crate::undo::Request;
 use crate::undo::plan::list_fields;
 use anyhow::Result;
+use serde_json::Value;
 use std::collections::BTreeMap;
 
 impl Selector<'_> {
@@ -116,7 +118,23 @@ fn name_loss(
     }
 
     let [flag, revisions] = Window::only(edit.moment.revision).arguments();
-    let command = request.commands.undo(name, &[&flag, &revisions, "--revert"]);
-    let text = format!("a later edit lost {}; to revert that edit afterwards, run {command}", list_fields(&fields));
+    let remedy = if can_keep_the_rest(name, &before, &after) {
+        let command = request.commands.undo(name, &[&flag, &revisions, "--revert", "--removed-only"]);
+        format!("to put that back afterwards, and keep the rest of that edit, run {command}")
+    } else {
+        format!("to revert that edit afterwards, run {}", request.commands.undo(name, &[&flag, &revisions, "--revert"]))
+    };
+
+    let text = format!("a later edit lost {}; {remedy}", list_fields(&fields));
     selection.world.cautions.entry(name.clone()).or_default().insert(text);
+}
+
+/// Returns whether an edit did more than remove fields, and lost nothing but those.
+fn can_keep_the_rest(name: &Name, before: &Value, after: &Value) -> bool {
+    let inverse = || Inverse::of_edit(before.clone(), after.clone());
+    let reverted = inverse().apply(after).content;
+    let repaired = inverse().of_removals().apply(after).content;
+
+    let did_more = repaired != reverted;
+    did_more && damage::missing_fields(name, before, &document::with_content(after.clone(), repaired)).is_empty()
 }

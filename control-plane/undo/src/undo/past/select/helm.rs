@@ -4,7 +4,6 @@ use super::Selector;
 use super::window::Changes;
 use crate::Name;
 use crate::change::{Action, Cause, Change};
-use crate::name::HELM_PREFIX;
 use crate::undo::plan::{HelmChange, HelmRevision, World};
 use anyhow::Result;
 use std::collections::BTreeMap;
@@ -68,9 +67,7 @@ impl Selector<'_> {
         };
         let previous = statuses.iter().find(|(.., status)| status == "deployed").map(|(number, ..)| *number);
 
-        let release = record.helm_release().unwrap_or_default();
-        let next_record = record.sibling(&record.resource, &format!("{HELM_PREFIX}{release}.v{}", number + 1));
-        Ok(Some(HelmRevision { number: *number, previous, next_record }))
+        Ok(record.next_helm_record().map(|next_record| HelmRevision { number: *number, previous, next_record }))
     }
 
     fn has_helm_as_author(&self, change: &Change<'_>) -> Result<bool> {

@@ -98,6 +98,28 @@ test_a_revert_that_an_outdated_crd_prunes_fails() {
     said "widgets.$GROUP may be outdated"
 }
 
+test_a_field_that_a_colleagues_edit_lost_returns_without_reverting_that_edit() {
+    define Widget
+    set_properties '{"size": {"type": "integer"}}'
+    { custom Widget a; echo 'size: 1'; } > widget.yaml
+    retry k create -f widget.yaml
+
+    since=$(mark)
+    set_properties '{}'
+    until=$(mark)
+    retry has "widgets.$GROUP/a" .size ''
+    k label "widgets.$GROUP/a" team=shop
+    mark
+
+    undo "crd/widgets.$GROUP" --since "$since" --until "$until" --revert --yes
+    said 'a later edit lost size'
+    follow --removed-only
+    confirm
+
+    has "widgets.$GROUP/a" .size 1
+    has "widgets.$GROUP/a" .metadata.labels.team shop
+}
+
 test_a_removed_node_label_is_shown_and_reverted() {
     echo '{apiVersion: v1, kind: Node, metadata: {name: labelled, labels: {pool: web}}}' | kubectl create -f -
     since=$(mark)
