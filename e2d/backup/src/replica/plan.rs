@@ -74,7 +74,7 @@ impl Plan {
     ) -> Self {
         // Find the snapshot that a restore from each store would start with.
         let criteria = SelectionCriteria::of(&lineage, source, Trust::Verified);
-        let source_latest = choose(source, &criteria).chosen;
+        let source_latest = choose(source, &criteria).chosen.map(|latest| prefer_pinned(latest, source, &lineage));
         let replica_latest = choose(replica, &criteria).chosen;
 
         // Apply the replica's retention policy as if everything had been copied, to copy nothing that it would delete.
@@ -166,6 +166,16 @@ impl Plan {
         let entry = DeltaEntry { epoch: stream.epoch, follows, last, written_at };
         !Retention::new(&self.kept, &self.lineage, &self.epoch_log, self.now.as_second(), keep).is_delta_expired(&entry)
     }
+}
+
+/// Returns the snapshot that a pause has pinned if it is as recent as `latest`. A restore of a paused cluster takes no
+/// other, and a periodic snapshot that ended during the pause can have the same revision.
+fn prefer_pinned<'a>(latest: &'a ListedSnapshot, contents: &'a Contents, lineage: &Lineage) -> &'a ListedSnapshot {
+    let pinned = lineage.pinned.and_then(|pinned| contents.find(pinned.archive));
+    let is_as_recent =
+        |other: &ListedSnapshot| (other.stream(), other.revision()) == (latest.stream(), latest.revision());
+
+    pinned.filter(|pinned| pinned.verified.is_some() && is_as_recent(pinned)).unwrap_or(latest)
 }
 
 /// Returns a store's verified snapshots of this lineage, in the form that the retention policy takes.

@@ -155,6 +155,31 @@ async fn a_replica_that_is_ahead_of_its_source_is_refused() {
 }
 
 #[tokio::test]
+async fn a_paused_replica_is_current_only_with_the_pinned_snapshot() {
+    // Both snapshots have one revision, so that one of them is pinned although the other ranks first.
+    for pinned in 0..2 {
+        let stores = Stores::new().await;
+        let pinned = [stores.snapshot(0).await, stores.snapshot(0).await][pinned].id;
+        let source = &*stores.route.source.store;
+        let object = lineage::read(source).await.unwrap().unwrap();
+        let mut paused: serde_json::Value = serde_json::from_slice(&object.bytes).unwrap();
+        paused["state"] = "paused".into();
+        paused["pinned"] = serde_json::json!({ "archive": pinned, "epoch": STREAM.epoch, "revision": stores.at(0) });
+        lineage::write(source, paused.to_string().as_bytes(), Condition::Matches(object.version)).await.unwrap();
+
+        let mut copier = Copier::new(stores.route.clone(), NodeId(2));
+        let mut plan = copier.plan(NOW).await.unwrap();
+        copier.copy_lineage(&plan).await.unwrap();
+        while !plan.has_latest_snapshot() {
+            assert!(copier.copy_snapshot(&mut plan).await.unwrap());
+        }
+
+        let replica = catalogue::read(&stores.route.replica.store, &stores.route.replica.keys).await.unwrap();
+        assert!(replica.find(pinned).is_some(), "the replica lacks the pinned snapshot");
+    }
+}
+
+#[tokio::test]
 async fn an_immutable_replica_follows_the_lineage_object() {
     let stores = Stores::with_quirk(Some(Quirk::Immutable)).await;
     let source = &*stores.route.source.store;
