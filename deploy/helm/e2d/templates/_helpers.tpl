@@ -187,3 +187,18 @@ defragmentation. Returns nothing if `persistence.size` is enough. `e2d doctor` h
     {{- div (add $needed $gib -1) $gib }}
   {{- end }}
 {{- end }}
+
+{{/*
+Returns a quota in MiB for which `persistence.size` is enough, by the rule of `e2d.neededVolume`. Returns nothing if that
+would be below e2d's minimum.
+*/}}
+{{- define "e2d.fittingQuota" }}
+  {{- $size := div (include "e2d.bytes" .Values.persistence.size | int64) 1048576 }}
+  {{- $withFullReserve := div (mul 4 (sub $size 1536)) 9 }}
+  {{- $withSmallReserve := div (mul 4 (sub $size 512)) 13 }}
+
+  {{- $quota := max $withFullReserve $withSmallReserve }}
+  {{- if ge $quota 16 }}
+    {{- $quota }}
+  {{- end }}
+{{- end }}

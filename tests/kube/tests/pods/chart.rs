@@ -113,6 +113,26 @@ fn a_pause_keeps_the_claim_template_and_a_resize_changes_it() -> Result<()> {
     Ok(())
 }
 
+#[test]
+fn the_quota_that_the_notes_suggest_fits_the_volume() -> Result<()> {
+    for size in ["1Gi", "3Gi", "4Gi", "8Gi", "15G"] {
+        let notes = |more: &[&str]| {
+            let mut helm = Command::new(Parts::locate()?.binary("helm")?);
+            helm.args(["install", "shop", "--dry-run=client", "--set=snapshotUrl=s3://bucket/etcd/"]);
+            helm.arg(format!("--set=persistence.size={size}")).args(more).env("KUBECONFIG", "/dev/null");
+            run_command(helm.arg(repository_path(CHART)))
+        };
+
+        let warned = notes(&[])?;
+        let hint = warned.lines().find_map(|line| line.split_once("lower the quota, as in: "));
+        let (_, flags) = hint.with_context(|| format!("no warning for {size}"))?;
+
+        let followed = notes(&flags.split(' ').collect::<Vec<_>>())?;
+        ensure!(!followed.contains("WARNING: persistence.size"), "{flags} does not fit {size}");
+    }
+    Ok(())
+}
+
 /// With `minReadySeconds`, Kubernetes 1.37 updates all the Pods that have just become ready at once.
 #[test]
 fn restarts_are_spaced_out_by_a_hook() -> Result<()> {
