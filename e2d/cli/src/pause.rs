@@ -22,7 +22,7 @@ pub struct PauseArgs {
     /// Pause the cluster instead of doing a dry run
     #[arg(yes_flag())]
     pub yes: bool,
-    /// Pause even if a lifecycle rule of the bucket can expire or archive the backups
+    /// Pause even if a lifecycle rule of the bucket can expire or archive the backups, or if the disk looks too full for the final snapshot
     #[arg(long)]
     pub force: bool,
     #[command(flatten)]

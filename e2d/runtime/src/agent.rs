@@ -187,6 +187,8 @@ async fn listen(context: &Context, service: AdminService) -> Result<(), Failure>
 
     // Only now, because the socket shows that no other process uses the state directory.
     crate::node::disk::retention::save(&config.site, &context.engine.state_dir);
+    crate::node::disk::scratch::Settings::save(&config.site, &config.snapshots, &context.engine.state_dir);
+    tokio::spawn(crate::engine::scratch::watch(config.site.clone(), context.engine.degraded.clone()));
     Ok(())
 }
 

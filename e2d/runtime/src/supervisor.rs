@@ -248,7 +248,11 @@ async fn listen(context: &Context, service: admin::AdminService) -> Result<Vec<J
     let endpoints = http::Endpoints::All { data_dir: context.config.site.data_dir.clone(), disks: disks.clone() };
     let published = http::ServerState { published: service.picture.clone(), endpoints };
     let mut listeners = vec![tokio::spawn(socket), tokio::spawn(http::serve(metrics, tls, published))];
-    listeners.push(tokio::spawn(disks.watch(service.picture.clone(), context.degraded.clone())));
+    listeners.extend([
+        tokio::spawn(disks.watch(service.picture.clone(), context.degraded.clone())),
+        tokio::spawn(crate::engine::scratch::watch(context.config.site.clone(), context.degraded.clone())),
+        tokio::spawn(crate::node::disk::defrag_leftovers::watch(context.data_dir.clone())),
+    ]);
 
     if let Some(address) = network.probe() {
         let probes = http::listen(address).await.map_err(|error| listen_failed(error, "--probe-addr"))?;
@@ -278,24 +282,29 @@ async fn forward_requests(
     events: mpsc::Sender<Event>,
 ) {
     while let Some(request) = requests.recv().await {
-        if let Some((why, code)) = veto(&context, &request.order).await {
-            let _ = request.answer.send(Err(RequestError::Refused(why).with_reason(code)));
+        if let Some(refusal) = veto(&context, &request.order).await {
+            let _ = request.answer.send(Err(refusal));
         } else if events.send(Event::Request(request)).await.is_err() {
             return;
         }
     }
 }
 
-async fn veto(context: &Context, operation: &Operation) -> Option<(String, Code)> {
+async fn veto(context: &Context, operation: &Operation) -> Option<RequestError> {
     match operation {
         Operation::End { will: RequestKind::Pause, force: false, .. } => {
-            let why = bucket_rules::veto_pause(context.engine.as_ref()?).await?;
-            Some((why, Code::LifecycleRuleDangerous))
+            let engine = context.engine.as_ref()?;
+            if let Some(why) = crate::status::space::veto_pause(&context.data_dir, &engine.scratch_dir) {
+                return Some(RequestError::Refused(why).with_reason(e2d_core::base::code::Code::InsufficientDiskSpace));
+            }
+
+            let why = bucket_rules::veto_pause(engine).await?;
+            Some(RequestError::Refused(why).with_reason(Code::LifecycleRuleDangerous))
         }
         // The other members only look lost from here.
         Operation::End { will: RequestKind::Recover, .. } => {
             let why = context.degraded.messages(Code::AddressLost).pop()?;
-            Some((why, Code::AddressLost))
+            Some(RequestError::Refused(why).with_reason(Code::AddressLost))
         }
         _ => None,
     }

@@ -43,7 +43,7 @@ pub enum FetchError {
     #[error("cannot decode snapshot {archive}")]
     Decode { archive: super::SnapshotName, source: DecodeError },
     /// The local disk has no space for the database. This does not indicate corruption.
-    #[error("not enough disk space for {path}: need {needed_bytes} bytes, {available_bytes} available")]
+    #[error("not enough disk space for {path}: need {} MiB, {} MiB available", needed_bytes.div_ceil(1 << 20), available_bytes >> 20)]
     NoSpace {
         /// The file, or the directory of a temporary file.
         path: Utf8PathBuf,

@@ -197,10 +197,10 @@ mod tests {
             |errno: Errno| classify_decode_error(&manifest, "/scratch".into(), 9, DecodeError::Plain(errno.into()));
         for errno in [Errno::NOSPC, Errno::DQUOT] {
             let error = classify(errno);
-            let needed = manifest.plain.size_bytes + OVERHEAD_BYTES;
+            let needed = (manifest.plain.size_bytes + OVERHEAD_BYTES).div_ceil(1 << 20);
             assert_eq!(
                 error.to_string(),
-                format!("not enough disk space for /scratch: need {needed} bytes, 9 available")
+                format!("not enough disk space for /scratch: need {needed} MiB, 0 MiB available")
             );
             assert!(!error.is_damage());
         }

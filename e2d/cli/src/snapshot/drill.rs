@@ -10,6 +10,7 @@ use camino::{Utf8Path, Utf8PathBuf};
 use e2d_backup::snapshot::{DrillResult, StoredSnapshot};
 use e2d_core::base::id::Revision;
 use e2d_core::plan::drill::disk_bytes;
+use e2d_core::state::node_state::DatabaseSize;
 use e2d_etcd::client::Kind;
 use e2d_etcd::durable;
 use e2d_etcd::programs::{FindError, Programs};
@@ -72,6 +73,7 @@ pub(super) async fn restore(
         expected_hash(site, snapshot, revision).await
     };
     let database = rpc::try_status(&site.socket()).await.ok().and_then(|status| status.database);
+    let used_bytes = database.as_ref().map(|database| database.used_bytes);
     let quota_bytes = database.and_then(|database| NonZeroU64::new(database.quota_bytes));
     let original = Original { hash: expected.as_ref().ok(), quota_bytes };
 
@@ -86,20 +88,27 @@ pub(super) async fn restore(
     let temporary = temporary.as_ref().and_then(|directory| Utf8Path::from_path(directory.path()));
     let work_dir = camino::absolute_utf8(temporary.unwrap_or(&scratch_dir)).map_err(unusable)?;
 
-    let free_bytes = durable::free_bytes(&work_dir).map_err(unusable)?;
-    let etcd_minor = etcd.version.to_string().split('.').nth(1).and_then(|minor| minor.parse().ok());
-    let needed_bytes = disk_bytes(snapshot.manifest.plain.size_bytes, etcd_minor);
-    if free_bytes < needed_bytes {
-        let error = CommandError::NoSpace { directory: work_dir, free_bytes, needed_bytes };
-        return Err(Failure::failed_with_hint(error, hint).reason(CoreCode::InsufficientDiskSpace));
-    }
-
     let aborted = |error| {
         let hint = "retry; this error does not mean that the backup is damaged";
         Failure::with_hint(Exit::TryAgain, CommandError::Drill(short_id(snapshot), error), hint)
             .reason(Code::DrillAborted)
     };
+    // This deletes the copy of a killed drill, so it comes before the free space is measured.
     let directory = DrillDir::new(&work_dir).map_err(aborted)?;
+
+    let free_bytes = durable::free_bytes(&work_dir).map_err(unusable)?;
+    let etcd_minor = etcd.version.to_string().split('.').nth(1).and_then(|minor| minor.parse().ok());
+    let file_bytes = snapshot.manifest.plain.size_bytes;
+    let size = DatabaseSize {
+        file_bytes,
+        used_bytes: used_bytes.unwrap_or(file_bytes),
+        quota_bytes: quota_bytes.map_or(0, NonZeroU64::get),
+    };
+    let needed_bytes = disk_bytes(file_bytes, etcd_minor).max(scratch::drill_bytes(&work_dir, Some(size)));
+    if free_bytes < needed_bytes {
+        let error = CommandError::NoSpace { directory: work_dir, free_bytes, needed_bytes };
+        return Err(Failure::failed_with_hint(error, hint).reason(CoreCode::InsufficientDiskSpace));
+    }
 
     let backup = Backup {
         store: &catalog.store,

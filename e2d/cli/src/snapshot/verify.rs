@@ -46,6 +46,9 @@ pub(super) async fn verify(
             CheckError::Record { .. } | CheckError::Fetch(FetchError::Store { .. } | FetchError::Broken { .. }) => {
                 "fix the access to the backup store, and retry"
             }
+            CheckError::Fetch(FetchError::File { .. }) => {
+                "create that directory and let this user write to it, or set --scratch-dir to another"
+            }
             _ => {
                 "verification needs free disk space for up to one copy of the database; free some, or set --scratch-dir"
             }

@@ -41,6 +41,8 @@ pub(crate) struct Extension {
     pub(crate) awaits_snapshot_since: Option<Moment>,
     /// When the recent snapshots would have been taken, had they kept the shortest regular interval.
     pub(crate) snapshots_paced_until: Moment,
+    /// The free space that the daemon has calculated for a drill, from the size of its file system and etcd's quota.
+    pub(crate) drill_bytes: u64,
     /// The last learner's peer port that this node could not connect to.
     pub(crate) blocked_port: Option<BlockedPort>,
     /// `None` unless this process is an agent.
@@ -118,6 +120,12 @@ impl World {
     /// Returns this node's details, so that the daemon can record what it observes about its host and settings.
     pub fn local_details_mut(&mut self) -> &mut NodeDetails {
         &mut self.extension_mut().local
+    }
+
+    /// Records the free space for a drill, and how much of it a drill of the current database needs.
+    pub fn observe_drill_space(&mut self, free_bytes: Option<u64>, needed_bytes: u64) {
+        self.free_bytes = free_bytes;
+        self.extension_mut().drill_bytes = needed_bytes;
     }
 
     /// Returns the details that a peer's current or last process has published.

@@ -31,7 +31,10 @@ pub fn consider(world: &World) -> Verdict {
         return Verdict::Idle;
     }
     let Some(members) = world.members() else { return Verdict::Idle };
-    let Some(next) = maintenance::followers_first(world, members).find(|member| is_due(world, members, member)) else {
+
+    // A member with a full disk waits for an operator, so it goes last.
+    let due = maintenance::followers_first(world, members).filter(|member| is_due(world, members, member));
+    let Some(next) = due.min_by_key(|member| maintenance::lacks_disk_space(world, member)) else {
         return Verdict::Idle;
     };
 

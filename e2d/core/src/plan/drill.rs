@@ -58,7 +58,7 @@ pub fn consider(world: &World) -> Verdict {
     }
 
     let Some(free_bytes) = world.free_bytes else { return Verdict::Idle };
-    let needed_bytes = disk_bytes(newest.size_bytes, newest.etcd_minor);
+    let needed_bytes = disk_bytes(newest.size_bytes, newest.etcd_minor).max(world.extension().drill_bytes);
     if free_bytes < needed_bytes {
         return Verdict::Wait(Reason::NoRoomToRestore { needed_bytes, free_bytes });
     }

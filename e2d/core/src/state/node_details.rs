@@ -76,6 +76,8 @@ pub struct NodeDetails {
     pub awaits_pool: bool,
     /// `None` without TLS.
     pub(crate) trust: Option<Trust>,
+    /// Whether the data disk cannot hold the copy of the database that a defragmentation writes.
+    pub lacks_space_to_defragment: bool,
 }
 
 impl NodeDetails {

@@ -4,7 +4,7 @@
 
 use crate::choices::{Choices, Scene, cases, scenes_of};
 use crate::situations::Situation;
-use crate::worlds::{NOW, SMALL, ago, healthy_leader, initial_member, node, peer_state_mut};
+use crate::worlds::{NOW, SMALL, ago, healthy_leader, initial_member, node, peer_state_mut, set_details};
 use e2d_core::base::id::{MemberId, Revision};
 use e2d_core::base::quorum;
 use e2d_core::decision::action::Action;
@@ -217,6 +217,34 @@ fn blocked_defrag_reports_the_reason() {
         operator::defragment(&world, member(&world, 2)).is_ok(),
         "a snapshot on another member does not block the defrag"
     );
+}
+
+/// S21: neither routine maintenance, nor NOSPACE recovery, nor an operator fills a member's disk.
+#[test]
+fn member_without_disk_space_is_not_defragmented() {
+    for full in 1..=3 {
+        let mut world = healthy_leader(3);
+        set_all_sizes(&mut world, FRAGMENTED);
+        if full == 1 {
+            world.local_details_mut().lacks_space_to_defragment = true;
+        } else {
+            set_details(&mut world, node(full), |details| details.lacks_space_to_defragment = true);
+        }
+        let mut alarmed = world.clone();
+
+        let done: Vec<_> = (0..4).filter_map(|_| defragments(&step(&mut world))).map(|(id, _)| id).collect();
+        assert_eq!(done.len(), 2, "member {full} held up the others");
+        assert!(!done.contains(&member(&world, full)));
+
+        let Verdict::Wait(reason) = defrag::consider(&world) else { panic!("member {full} was not reported") };
+        assert!(reason.to_string().contains("too little free disk space"), "{reason}");
+        assert_eq!(operator::defragment(&world, member(&world, full)), Err(RequestRefusedError::Unsafe(reason)));
+
+        set_all_sizes(&mut alarmed, OVER_QUOTA);
+        alarmed.etcd.full = [member(&alarmed, full)].into();
+        let done: Vec<_> = (0..6).filter_map(|_| defragments(&step(&mut alarmed))).map(|(id, _)| id).collect();
+        assert!(!done.contains(&member(&alarmed, full)));
+    }
 }
 
 /// NOSPACE recovery compacts, defragments, and then disarms the alarm only for members that are well below their quota.

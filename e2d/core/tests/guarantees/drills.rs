@@ -102,6 +102,8 @@ fn drill_waits_for_members_and_disk_space() {
     let mut full = world.clone();
     full.free_bytes = Some(plan::drill::required_disk_bytes(1 << 20) - 1);
     assert!(waits(&full, "1026 MiB of disk space, but only 1025 MiB"), "{}", plan::plan(&full).report);
+    full.observe_drill_space(Some(2 << 30), 3 << 30);
+    assert!(waits(&full, "3072 MiB of disk space, but only 2048 MiB"), "{}", plan::plan(&full).report);
     full.free_bytes = None;
     assert!(!drills(&full), "the free disk space is unknown");
 }

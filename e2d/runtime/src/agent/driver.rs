@@ -172,7 +172,10 @@ impl Driver {
         self.housekeeping_due = now + HOUSEKEEPING_INTERVAL;
 
         notify_systemd(NotifyState::Watchdog);
-        self.agent.world.free_bytes = e2d_etcd::durable::free_bytes(&self.context.engine.scratch_dir).ok();
+        let (world, scratch_dir) = (&mut self.agent.world, &self.context.engine.scratch_dir);
+        let drill_bytes = crate::status::space::drill_bytes(scratch_dir, world.space());
+        world.observe_drill_space(e2d_etcd::durable::free_bytes(scratch_dir).ok(), drill_bytes);
+
         self.certificates = source::certificates(&self.context.config.source);
         self.key_problem = self.key_files.check();
     }

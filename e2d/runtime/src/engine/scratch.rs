@@ -1,17 +1,25 @@
 //! Prepares and finds the directory for temporary copies of the database, which are unencrypted (S19).
 
 use super::restore::drill::{DrillDir, DrillError};
+use crate::code::Code;
 use crate::config::SiteConfig;
-use crate::node::disk::scratch::{SUBDIRECTORY, of_daemon};
+use crate::node::disk::scratch::{DRILL_DIR, SUBDIRECTORY, inherit, of_daemon};
+use crate::status::degraded::Degraded;
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_etcd::{datadir, durable};
 use std::io;
 use std::os::unix::fs::MetadataExt as _;
+use std::sync::Arc;
+use std::time::Duration;
+
+pub use crate::status::space::drill_bytes;
+
+const REPAIR_INTERVAL: Duration = Duration::from_secs(5);
 
 /// Returns the directory of the daemon on this machine, if one has created it.
 #[must_use]
 pub fn existing(site: &SiteConfig) -> Option<Utf8PathBuf> {
-    let dir = of_daemon(site, &datadir::state_dir(&site.data_dir));
+    let dir = of_daemon(&inherit(site), &datadir::state_dir(&site.data_dir));
     dir.is_dir().then_some(dir)
 }
 
@@ -30,7 +38,36 @@ pub(crate) fn prepare(configured: &Utf8Path) -> io::Result<()> {
     durable::private_dir(&dir)?;
 
     e2d_backup::snapshot::remove_stale_temp_files(&dir)?;
-    match DrillDir::new(&dir) {
+    remove_abandoned_drill(&dir)
+}
+
+/// Keeps the daemon's directory usable until the task is dropped, and degrades the daemon while it is not.
+pub(crate) async fn watch(site: SiteConfig, degraded: Arc<Degraded>) {
+    let site = Arc::new(site);
+    loop {
+        tokio::time::sleep(REPAIR_INTERVAL).await;
+
+        let site = site.clone();
+        if let Ok(repaired) = tokio::task::spawn_blocking(move || repair(&site)).await {
+            let message = repaired.err().map(|error| format!("cannot use the scratch directory: {error}"));
+            degraded.set(Code::ScratchDirUnusable, message);
+        }
+    }
+}
+
+/// Creates the directory again if a cleaner of temporary files has deleted it, and deletes the copy of a killed
+/// `e2d snapshot verify --drill`.
+fn repair(site: &SiteConfig) -> io::Result<()> {
+    let dir = of_daemon(site, &datadir::state_dir(&site.data_dir));
+    match &site.scratch_dir {
+        Some(configured) if !dir.is_dir() => prepare(configured),
+        _ if dir.join(DRILL_DIR).exists() => remove_abandoned_drill(&dir),
+        _ => Ok(()),
+    }
+}
+
+fn remove_abandoned_drill(dir: &Utf8Path) -> io::Result<()> {
+    match DrillDir::new(dir) {
         Err(DrillError::Directory { source, .. }) => Err(source),
         // Dropping the directory deletes it. If it is busy, the drill of another process is using it.
         _ => Ok(()),

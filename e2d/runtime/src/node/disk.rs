@@ -1,5 +1,6 @@
 //! Access to the node's disk, shared by the daemon and offline `e2d status`.
 
+pub(crate) mod defrag_leftovers;
 pub(crate) mod files;
 pub(crate) mod mount;
 pub mod retention;

@@ -8,7 +8,7 @@ use std::fmt::Display;
 use std::sync::{Mutex, PoisonError};
 
 /// Returns the reason codes of all conditions, which are the labels of `e2d_degraded`.
-pub(crate) fn reasons() -> [String; 24] {
+pub(crate) fn reasons() -> [String; 25] {
     [
         Code::EtcdCrashLoop.to_string(),
         Code::PeerCertificateRejected.to_string(),
@@ -34,6 +34,7 @@ pub(crate) fn reasons() -> [String; 24] {
         Code::CertificateInvalid.to_string(),
         Code::CaChangeStalled.to_string(),
         Code::RestoreFromIgnored.to_string(),
+        Code::ScratchDirUnusable.to_string(),
     ]
 }
 

@@ -1,14 +1,16 @@
-//! Compares free disk space with what e2d's own work needs, for the status, the metrics and `doctor`.
+//! Compares free disk space with what e2d's own work needs, for the planner, the status, the metrics and `doctor`.
 
 use super::degraded::Degraded;
 use super::metrics::PublishedState;
 use crate::config::store::Location;
 use crate::config::{AgentConfig, RunConfig, Schedule, SiteConfig};
+use crate::node::disk::DATABASE;
 use crate::node::disk::scratch::{self, DRILL_DIR, fitting_bytes};
 use crate::proto::StatusReply;
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_core::base::code::Code;
 use e2d_core::plan::drill;
+use e2d_core::state::node_state::DatabaseSize;
 use e2d_etcd::{datadir, durable};
 use indicatif::BinaryBytes;
 use std::os::unix::fs::MetadataExt as _;
@@ -19,6 +21,10 @@ use tokio::sync::watch;
 const INTERVAL: Duration = Duration::from_secs(5);
 /// Backups leave a tenth of a file system free, up to this much.
 const MAX_RESERVE_BYTES: u64 = 1 << 30;
+/// A defragmentation leaves only the space of two WAL files, because it may be all that ends a NOSPACE alarm.
+const MAX_DEFRAG_RESERVE_BYTES: u64 = 128 << 20;
+/// The version that is assumed where etcd's own is unknown.
+const USUAL_MINOR: u16 = 6;
 /// What etcd keeps beside its database: six WAL files of 64 MB, and its log.
 const WAL_BYTES: u64 = 512 << 20;
 
@@ -68,6 +74,13 @@ impl Work {
         }
     }
 
+    /// Compares what this work needs with the space that is free in `dir` now, if that can be measured.
+    pub(crate) fn measure(self, dir: &Utf8Path, database: Database) -> Option<Need> {
+        let file_system = FileSystem::of(dir)?;
+        let needed_bytes = self.needed_bytes(database, file_system.size_bytes);
+        Some(Need { work: self, dir: dir.to_owned(), needed_bytes, file_system })
+    }
+
     fn needed_bytes(self, database: Database, file_system_bytes: u64) -> u64 {
         let Database { file_bytes, used_bytes, etcd_minor, is_near_quota } = database;
         let reserved_bytes = MAX_RESERVE_BYTES.min(file_system_bytes / 10);
@@ -80,18 +93,48 @@ impl Work {
                 let written_bytes = file_bytes.saturating_add(copy_bytes);
                 drill::disk_bytes(file_bytes, etcd_minor).max(reserved_bytes.saturating_add(written_bytes))
             }
-            Self::Defragmentation => reserved_bytes.saturating_add(used_bytes),
+            Self::Defragmentation => reserved_bytes.min(MAX_DEFRAG_RESERVE_BYTES).saturating_add(used_bytes),
         }
     }
 }
 
 impl Database {
+    /// Estimates the database from its file alone.
+    pub(crate) fn on_disk(data_dir: &Utf8Path) -> Self {
+        let file_bytes = data_dir.join(DATABASE).metadata().map_or(0, |file| file.len());
+        DatabaseSize { file_bytes, used_bytes: file_bytes, quota_bytes: 0 }.into()
+    }
+
     pub(crate) fn of(status: &StatusReply) -> Option<Self> {
         let database = status.database.as_ref()?;
         let etcd_minor = status.etcd_version.split('.').nth(1).and_then(|minor| minor.parse().ok());
-        let is_near_quota = database.quota_bytes > 0 && database.bytes > fitting_bytes(database.quota_bytes);
-        Some(Self { file_bytes: database.bytes, used_bytes: database.used_bytes, etcd_minor, is_near_quota })
+        let size = DatabaseSize {
+            file_bytes: database.bytes,
+            used_bytes: database.used_bytes,
+            quota_bytes: database.quota_bytes,
+        };
+        Some(Self { etcd_minor, ..size.into() })
     }
+}
+
+impl From<DatabaseSize> for Database {
+    fn from(DatabaseSize { file_bytes, used_bytes, quota_bytes }: DatabaseSize) -> Self {
+        let is_near_quota = quota_bytes > 0 && file_bytes > fitting_bytes(quota_bytes);
+        Self { file_bytes, used_bytes, etcd_minor: Some(USUAL_MINOR), is_near_quota }
+    }
+}
+
+/// Returns the free space that a drill in `dir` needs, or 0 if that is unknown. A drill with etcd 3.4 can need more, as
+/// [`drill::disk_bytes`] says.
+#[must_use]
+pub fn drill_bytes(dir: &Utf8Path, size: Option<DatabaseSize>) -> u64 {
+    size.and_then(|size| Work::Drill.measure(dir, size.into())).map_or(0, |need| need.needed_bytes)
+}
+
+/// Returns why a pause would stop etcd, and then fail to verify its final snapshot on this node.
+pub(crate) fn veto_pause(data_dir: &Utf8Path, scratch_dir: &Utf8Path) -> Option<String> {
+    let need = Work::Snapshot.measure(scratch_dir, Database::on_disk(data_dir)).filter(|need| !need.is_met())?;
+    Some(format!("{}; free some, or add --force to stop etcd anyway", need.describe()))
 }
 
 impl FileSystem {
@@ -139,6 +182,18 @@ impl Disks {
         Self::of_backups(&config.site, &config.snapshots)
     }
 
+    /// Returns these disks as the daemon on this machine uses them, for a command that lacks its settings.
+    pub(crate) fn like_daemon(mut self, site: &SiteConfig) -> Self {
+        let has_drills = scratch::Settings::load(site).is_none_or(|daemon| daemon.has_drills);
+        self.0.retain(|(work, _)| has_drills || *work != Work::Drill);
+
+        let scratch_dir = scratch::of_daemon(&scratch::inherit(site), &datadir::state_dir(&site.data_dir));
+        for (_, dir) in self.0.iter_mut().filter(|(work, _)| *work != Work::Defragmentation) {
+            dir.clone_from(&scratch_dir);
+        }
+        self
+    }
+
     fn of_backups(site: &SiteConfig, schedule: &Schedule) -> Self {
         let scratch_dir = scratch::of_daemon(site, &datadir::state_dir(&site.data_dir));
         let has_store = site.store != Location::None;
@@ -152,16 +207,13 @@ impl Disks {
     pub(crate) fn needs(&self, database: Database) -> Vec<Need> {
         let drill = self.running_drill(database);
 
-        let measure = |(work, dir): &(Work, Utf8PathBuf)| {
-            let mut file_system = FileSystem::of(dir)?;
+        let mut needs: Vec<Need> = self.0.iter().filter_map(|(work, dir)| work.measure(dir, database)).collect();
+        for Need { file_system, .. } in &mut needs {
             if let Some((_, bytes)) = drill.filter(|(device, _)| *device == file_system.device) {
                 file_system.free_bytes += bytes;
             }
-
-            let needed_bytes = work.needed_bytes(database, file_system.size_bytes);
-            Some(Need { work: *work, dir: dir.clone(), needed_bytes, file_system })
-        };
-        self.0.iter().filter_map(measure).collect()
+        }
+        needs
     }
 
     /// Returns the device that a drill is working on, and the space that it takes there.
@@ -185,15 +237,15 @@ impl Disks {
         published: watch::Receiver<Arc<PublishedState>>,
         degraded: Arc<Degraded>,
     ) {
+        let mut database = None;
         while published.has_changed().is_ok() {
+            // The size is unknown while etcd is stopped.
             let current = published.borrow().clone();
-            let needs = self.current_needs(&current.status);
+            database = Database::of(&current.status).or(database);
 
-            // The condition outlasts a restart of etcd, during which the size is unknown.
-            if !needs.is_empty() {
-                let largest = needs.iter().filter(|need| !need.is_met()).max_by_key(|need| need.needed_bytes);
-                degraded.set(Code::InsufficientDiskSpace, largest.map(Need::describe));
-            }
+            let needs = database.map_or_default(|database| self.needs(database));
+            let unmet = needs.iter().filter(|need| !need.is_met());
+            degraded.set(Code::InsufficientDiskSpace, unmet.map(Need::describe));
             tokio::time::sleep(INTERVAL).await;
         }
     }
@@ -213,7 +265,7 @@ mod tests {
         assert_eq!(needed_gib(Work::Snapshot, database), 3);
         assert_eq!(needed_gib(Work::Drill, database), 11);
         assert_eq!(needed_gib(Work::Drill, Database { is_near_quota: true, ..database }), 15);
-        assert_eq!(needed_gib(Work::Defragmentation, database), 7);
+        assert_eq!(Work::Defragmentation.needed_bytes(database, 100 * GIB), 6 * GIB + (128 << 20));
         assert_eq!(needed_gib(Work::Drill, Database { etcd_minor: Some(4), ..database }), 24);
     }
 

@@ -6,7 +6,7 @@ use crate::config::value::Size;
 use crate::config::{Keys, Network, RunConfig, Security, SiteConfig, etcd_path};
 use crate::engine::Engine;
 use crate::engine::replica::Replicator;
-use crate::node::disk::scratch::DRILL_DIR;
+use crate::node::disk::scratch::{self, DRILL_DIR};
 use crate::node::disk::{RESTORED_DATABASE, SCRATCH, foreign_owner, retention, store_dir};
 use crate::node::key_files::{self, CertificateError, Certificates, CertificatesInUse, staged};
 use crate::status::degraded::Degraded;
@@ -140,6 +140,7 @@ impl Context {
         prepare_scratch_dir(&config.site)?;
         name::save(config.label.as_ref(), &state_dir);
         retention::save(&config.site, &state_dir);
+        scratch::Settings::save(&config.site, &config.snapshots, &state_dir);
 
         let engine = store.clone().map(|store| {
             let primary = KeyedStore { store, keys: backup_keys.clone() };

@@ -212,8 +212,12 @@ pub(super) struct EtcdPoll {
     pub(super) nospace: Option<BTreeSet<MemberId>>,
     /// The database size, if metrics were scraped.
     pub(super) space: Option<DatabaseSize>,
-    /// Free space on the data directory's file system.
+    /// Free space in the scratch directory.
     pub(super) free_bytes: Option<u64>,
+    /// How much of that a drill needs, or 0 if that is unknown.
+    pub(super) drill_bytes: u64,
+    /// Whether a defragmentation fits on the data disk, if the database size is known.
+    pub(super) can_defragment: Option<bool>,
     /// The member list, if there is a quorum.
     pub(super) members: Option<Vec<Member>>,
     /// Since when etcd has been leader and continuously polled. If `None`, a gap in `heard` proves nothing.

@@ -1,12 +1,15 @@
-//! Snapshots and drills when their disk is too small.
+//! Snapshots, drills and defragmentation when their disk is too small.
 
 use crate::machine::{Machine, WAIT_TIMEOUT, log_gate};
 use anyhow::{Context as _, Result, ensure};
 use camino::{Utf8Path, Utf8PathBuf};
-use e2d_testkit::{EtcdVersion, Process, wait_for};
+use e2d_testkit::{EtcdVersion, Process, wait_for, wait_for_text};
 use e2d_tests_cli::CommandOutput;
 use serde_json::Value;
 use std::io::Write as _;
+
+/// A verified snapshot, in the JSON of `e2d snapshot list`.
+const VERIFIED: &str = r#""state": "verified""#;
 
 /// A node whose state directory (`<data-dir>/e2d`) is a small tmpfs in its own mount namespace. Its backup store is on
 /// another file system.
@@ -133,16 +136,8 @@ fn scratch_disk_that_is_too_small_for_a_drill_is_reported_until_it_grows() -> Re
     ensure!(metrics.contains("e2d_disk_free_bytes{work=\"drill\"} 10"), "{metrics}");
 
     let e2d = e2d_testkit::Parts::e2d()?;
-    let doctor = on_node(&[
-        e2d.as_str(),
-        "doctor",
-        "--output=json",
-        "--data-dir",
-        machine.data.as_str(),
-        "--scratch-dir",
-        scratch.as_str(),
-    ])?;
-    ensure!(doctor.stdout.contains("set --scratch-dir to another disk"), "{doctor:#?}");
+    let doctor = on_node(&[e2d.as_str(), "doctor", "--output=json", "--data-dir", machine.data.as_str()])?;
+    ensure!(doctor.stdout.contains("free space, enlarge the volume, or set --scratch-dir"), "{doctor:#?}");
 
     let grown = on_node(&["mount", "-o", "remount,size=500m", scratch.as_str()])?;
     ensure!(grown.code == 0, "{grown:#?}");
@@ -156,6 +151,89 @@ fn scratch_disk_that_is_too_small_for_a_drill_is_reported_until_it_grows() -> Re
 
     Machine::stop(node)?;
     machine.passed(&log_gate().allow("InsufficientDiskSpace", "the scratch disk is too small at first"))
+}
+
+/// S19 S21
+#[test]
+fn deleted_scratch_directory_is_reported_and_created_again() -> Result<()> {
+    let machine = Machine::new("scratch-deleted", EtcdVersion::DEFAULT)?;
+    let scratch = machine.dir().join("scratch");
+    fs_err::create_dir(&scratch)?;
+    let node = machine.run(&["--scratch-dir", scratch.as_str()])?;
+    wait_for_text(WAIT_TIMEOUT, VERIFIED, || machine.cli_ok(&["snapshot", "list", "--output=json"]))?;
+
+    fs_err::remove_dir_all(&scratch)?;
+    machine.wait_status("the loss", |status| status["health"]["reason"] == "ScratchDirUnusable")?;
+
+    fs_err::create_dir(&scratch)?;
+    machine.wait_status("the repair", |status| status["health"]["state"] == "healthy")?;
+    machine.etcdctl(&[], "put a b")?;
+    machine.json(&["snapshot", "save"])?;
+
+    let abandoned = scratch.join("e2d/drill");
+    fs_err::create_dir(&abandoned)?;
+    wait_until_deleted(&abandoned)?;
+
+    Machine::stop(node)?;
+    machine.passed(&log_gate().allow("ScratchDirUnusable", "the test deletes the directory"))
+}
+
+/// S21: e2d starts no work that would fill etcd's disk, and cleans up after a defragmentation that has.
+#[test]
+fn defragmentation_and_pause_that_do_not_fit_are_refused() -> Result<()> {
+    let machine = Machine::new("full-defrag", EtcdVersion::DEFAULT)?;
+    let (_, url) = machine.create_store("store")?;
+    fs_err::create_dir_all(&machine.data)?;
+    let setup = format!("mount -t tmpfs -o size=300m,mode=700 tmpfs {}", machine.data);
+    let node = machine.run_with_mounts("tight", &setup, &["--snapshot-url", &url, "--drill-interval=0"])?;
+    let data_dir = Utf8PathBuf::from(format!("/proc/{}/root{}", node.pid(), machine.data));
+    let e2d = |arguments: &[&str]| -> Result<CommandOutput> {
+        let mut nsenter = machine.command("nsenter");
+        nsenter.args(["--target", &node.pid().to_string(), "--mount", e2d_testkit::Parts::e2d()?.as_str()]);
+        Ok(nsenter.args(arguments).args(["--data-dir", machine.data.as_str()]).output()?.into())
+    };
+    let etcdctl = |arguments: &[&str]| -> Result<CommandOutput> {
+        Ok(machine.command(machine.etcd.join("etcdctl").as_str()).args(arguments).output()?.into())
+    };
+    let wait_for_status = |text: &str| wait_for_text(WAIT_TIMEOUT, text, || Ok(e2d(&["status"])?.stdout));
+    wait_for_text(WAIT_TIMEOUT, VERIFIED, || Ok(e2d(&["snapshot", "list", "--output=json"])?.stdout))?;
+
+    let value = "v".repeat(100_000);
+    for key in 0..20 {
+        let put = etcdctl(&["put", &key.to_string(), &value])?;
+        ensure!(put.code == 0, "{put:#?}");
+    }
+    fill(&data_dir.join("e2d"))?;
+    wait_for_status("the next snapshot needs")?;
+    wait_for_status("the next defragmentation needs")?;
+
+    let defrag = e2d(&["defrag"])?;
+    ensure!(defrag.code != 0, "{defrag:#?}");
+    ensure!(defrag.stderr.contains("too little free disk space"), "{defrag:#?}");
+
+    let pause = e2d(&["pause", "--yes"])?;
+    ensure!(pause.code != 0, "{pause:#?}");
+    ensure!(pause.stderr.contains("InsufficientDiskSpace"), "{pause:#?}");
+
+    let unguarded = etcdctl(&["defrag"])?;
+    ensure!(unguarded.stderr.contains("no space left"), "{unguarded:#?}");
+    let is_copy = |entry: &camino::Utf8DirEntry| entry.file_name().starts_with("db.tmp");
+    let copy = data_dir.join("member/snap").read_dir_utf8()?.flatten().find(is_copy).context("etcd left no copy")?;
+    wait_until_deleted(copy.path())?;
+
+    fs_err::remove_file(data_dir.join("e2d/ballast"))?;
+    let defrag = e2d(&["defrag"])?;
+    ensure!(defrag.code == 0, "{defrag:#?}");
+
+    Machine::stop(node)?;
+    machine.passed(&log_gate().allow("InsufficientDiskSpace", "the test fills the disk"))
+}
+
+fn wait_until_deleted(path: &Utf8Path) -> Result<()> {
+    wait_for(WAIT_TIMEOUT, &format!("the deletion of {path}"), || -> Result<()> {
+        ensure!(!path.exists(), "it exists");
+        Ok(())
+    })
 }
 
 #[test]

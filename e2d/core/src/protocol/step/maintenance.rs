@@ -47,6 +47,15 @@ fn state_of<'a>(world: &'a World, member: &Member) -> Option<&'a NodeState> {
     world.peers.get(&member.node()?).filter(|peer| peer.alive)?.word.as_ref()
 }
 
+/// Returns whether a member reports that a defragmentation would fill its disk, which etcd's next write to its WAL
+/// would not survive.
+pub(crate) fn lacks_disk_space(world: &World, member: &Member) -> bool {
+    let is_local = Some(member.id) == own_member(world);
+    let details =
+        if is_local { Some(world.local_details()) } else { member.node().and_then(|node| world.peer_details(node)) };
+    details.is_some_and(|details| details.lacks_space_to_defragment)
+}
+
 /// Plans the defragmentation of `member`, or returns why it must wait. Runs on the leader.
 ///
 /// With `transfer_leadership`, a leader that defragments itself first hands over to another voter, if one is suitable.
@@ -80,6 +89,11 @@ pub(crate) fn defragment(
     // The member would block until its snapshot upload finishes.
     if is_snapshotting {
         return Err(Reason::NotDefragmented { member: member.id, because: "is taking a snapshot".to_owned() });
+    }
+
+    if lacks_disk_space(world, member) {
+        let because = "has too little free disk space for a copy of its data; see `e2d status` there".to_owned();
+        return Err(Reason::NotDefragmented { member: member.id, because });
     }
 
     let new_leader = if is_local && transfer_leadership { health::transfer_target(world, members) } else { None };

@@ -28,6 +28,7 @@ pub async fn run(config: &AgentConfig, names_etcd: bool, status: &Result<StatusR
     }
     Box::pin(restorable::run(&mut checks, site, config.replica.as_ref(), status.as_ref().ok())).await;
     Box::pin(survival::run(&mut checks, site, config.replica.as_ref())).await;
+    space::scratch_dir(&mut checks, site);
 
     match status {
         Ok(reply) => {

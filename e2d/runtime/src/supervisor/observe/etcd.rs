@@ -2,6 +2,7 @@
 
 use super::{Activity, auth};
 use crate::code::Code;
+use crate::status::space::{self, Work};
 use crate::supervisor::apply::Executor;
 use crate::supervisor::context::Context;
 use crate::supervisor::event::{EtcdPoll, Event};
@@ -131,7 +132,7 @@ pub(super) async fn run(
 
             let observation = observer.poll(Some(&child), now, PollOptions { members: true, metrics: true }).await;
             let mut poll = to_poll(&observation);
-            poll.free_bytes = context.engine.as_ref().and_then(|engine| durable::free_bytes(&engine.scratch_dir).ok());
+            measure_disks(&context, &mut poll);
             // The member list is available only with quorum.
             has_quorum = poll.members.is_some();
             is_auth_rejected = poll.locked;
@@ -173,6 +174,16 @@ pub(super) async fn run(
             () = tokio::time::sleep(delay) => {}
         }
     }
+}
+
+fn measure_disks(context: &Context, poll: &mut EtcdPoll) {
+    if let Some(engine) = &context.engine {
+        poll.free_bytes = durable::free_bytes(&engine.scratch_dir).ok();
+        poll.drill_bytes = space::drill_bytes(&engine.scratch_dir, poll.space);
+    }
+
+    let need = poll.space.and_then(|size| Work::Defragmentation.measure(&context.data_dir, size.into()));
+    poll.can_defragment = need.map(|need| need.is_met());
 }
 
 fn delay_after_poll(has_started: bool, activity: Activity, poll_duration: Duration) -> Duration {

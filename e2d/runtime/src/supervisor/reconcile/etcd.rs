@@ -81,7 +81,6 @@ impl Reconciler {
         etcd.locked = poll.locked;
         etcd.auth = poll.auth;
         etcd.stalled = poll.stalled;
-        self.world.free_bytes = poll.free_bytes;
         etcd.listening_since = poll.listening_since;
         etcd.heard.extend(poll.heard);
         etcd.hash = poll.hash;
@@ -89,6 +88,11 @@ impl Reconciler {
         // Each restore writes a marker key with its claim. Ignore a marker that an earlier restore left in the data.
         let claim = self.world.state.place.map(|membership| membership.claim.to_string());
         etcd.marked = poll.marker.map(|marker| claim.is_some_and(|claim| marker.contains(&claim)));
+
+        self.world.observe_drill_space(poll.free_bytes, poll.drill_bytes);
+        if let Some(can_defragment) = poll.can_defragment {
+            self.world.local_details_mut().lacks_space_to_defragment = !can_defragment;
+        }
 
         if let Some(members) = poll.members {
             self.world.observe_members(members, at);
