@@ -2,7 +2,7 @@
 
 mod slow {
     use crate::oracle::State;
-    use anyhow::{Context as _, Result, ensure};
+    use anyhow::{Result, ensure};
     use e2d_testkit::LogGate;
     use e2d_tests_etcd::{Setup, files};
 
@@ -15,19 +15,19 @@ mod slow {
         cluster.start_agent(1, &["--drill-interval=0", "--delta-interval=1h"])?;
         cluster.wait_healthy(1)?;
 
-        // The stop puts these into one delta, which a restore prefers to the successor's shorter ones.
+        // The stop puts these into one delta, which a restore prefers to the successor's shorter ones. A write that
+        // the agent's watch had not received by then follows in another.
         for value in 1..=5 {
             cluster.put("discarded", &value.to_string())?;
         }
         cluster.stop_agent(1)?;
         cluster.check_backup_of("discarded", "5")?;
 
-        // Moving the delta away and back stands for a writer that froze during its upload.
-        let mut deltas = files(&cluster.base.dir().join("store/segments"))?;
-        let delta = deltas.pop().context("no delta")?;
-        ensure!(deltas.is_empty(), "more than one delta: {deltas:?}");
-        let in_flight = cluster.base.dir().join("in-flight");
-        fs_err::rename(&delta, &in_flight)?;
+        // Moving the deltas away and back stands for a writer that froze during its upload.
+        let deltas = files(&cluster.base.dir().join("store/segments"))?;
+        ensure!(!deltas.is_empty(), "no delta");
+        let in_flight: Vec<_> = (0..deltas.len()).map(|n| cluster.base.dir().join(format!("in-flight-{n}"))).collect();
+        deltas.iter().zip(&in_flight).try_for_each(|(delta, in_flight)| fs_err::rename(delta, in_flight))?;
 
         cluster.restore_members(&snapshot, None)?;
         cluster.start_agent(2, &["--drill-interval=0"])?;
@@ -40,7 +40,7 @@ mod slow {
             cluster.wait_for_backup_of("key", value)?;
         }
         ensure!(cluster.wait_healthy(2)?["lineage"]["epoch"] == 1, "the successor did not continue the epoch");
-        fs_err::rename(&in_flight, &delta)?;
+        deltas.iter().zip(&in_flight).try_for_each(|(delta, in_flight)| fs_err::rename(in_flight, delta))?;
         cluster.check_backup_of("key", "6")?;
 
         // Older releases ignore branches, so they need another epoch.
