@@ -1,6 +1,6 @@
 //! S25, S32: a disk that is rolled back to after the last snapshot reuses revisions that the deltas have for other writes.
 
-use crate::fixture::{Cluster, base_log_gate};
+use crate::fixture::{Cluster, WAIT_TIMEOUT, base_log_gate};
 use anyhow::{Context as _, Result, ensure};
 use e2d_backup::snapshot::SnapshotName;
 use e2d_core::base::id::Epoch;
@@ -25,6 +25,32 @@ fn put(cluster: &Cluster, value: &str) -> Result<()> {
 
 fn backed_up_value(cluster: &Cluster, flags: &[&str]) -> Result<String> {
     Ok(cluster.run_ok(0, &[&["keys", "get", "k"], flags].concat())?.trim().to_owned())
+}
+
+/// A write can reach a snapshot after its manifest has got its revision. If the writer then dies before verifying it,
+/// the next branch begins before that write, and so leaves the snapshot out.
+#[test]
+fn an_unverified_snapshot_beyond_the_next_branch_does_not_count_as_a_backup() -> Result<()> {
+    const NO_DELTAS: [&str; 1] = ["--delta-interval=0"];
+    let mut cluster = Cluster::new("unverified-beyond-branch", EtcdVersion::V3_6, 1)?;
+    cluster.serve_with(&NO_DELTAS)?;
+    cluster.wait_first_snapshot(0)?;
+    put(&cluster, "late")?;
+    cluster.run_ok(0, &["snapshot", "save"])?;
+    cluster.kill(0)?;
+
+    // Leave only the snapshot of revision 2, unverified, and with a manifest from before that write.
+    let (first, second) = (format!("{:020}", 1), format!("{:020}", 2));
+    let script = format!(
+        r#"cd store/archives/* && rm {first}-* *.check && sed -i 's/"revision": 2,/"revision": 1,/' *.manifest &&
+        for file in {second}-*; do mv $file {first}-${{file#*-}}; done"#
+    );
+    cluster.sh(0, &script)?;
+    cluster.serve_with(&NO_DELTAS)?;
+
+    wait_for_text(WAIT_TIMEOUT, "late", || backed_up_value(&cluster, &[]))?;
+    cluster.wait_health(0, "healthy")?;
+    cluster.finish(&base_log_gate())
 }
 
 /// Returns a node that serves at revision 2, while its deltas reach revision 5.

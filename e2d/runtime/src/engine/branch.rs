@@ -5,6 +5,7 @@ use e2d_backup::branches;
 use e2d_backup::checksum::Checksum;
 use e2d_backup::delta::Stream;
 use e2d_backup::restorable::LastBackup;
+use e2d_backup::snapshot::Manifest;
 use e2d_core::base::id::{Nonce, Revision};
 use e2d_core::decision::step::NewBranch;
 use e2d_core::observe::{BackupComparison, Finding, StoredBranches, World};
@@ -97,6 +98,13 @@ impl Engine {
     /// Makes the next writer scan etcd again, because the running checksum may be what was wrong.
     pub(crate) async fn forget_checksums(&self) {
         self.checksums.follow().await.clear();
+    }
+
+    /// Returns whether a snapshot that holds `revision` is part of the live history. An earlier writer's may not be,
+    /// because a branch begins at the lower bound in the manifest of one that is not verified yet.
+    pub(crate) async fn is_in_live_history(&self, manifest: &Manifest, revision: Revision) -> Result<bool, String> {
+        let record = within_timeout(branches::read(&*self.store)).await?;
+        Ok(record.branches.history(manifest.epoch, manifest.cluster_id, None).contains(manifest.nonce, revision))
     }
 
     /// Returns the nonce of a new snapshot. A node without a branch, as beside an older leader, adds to the live one.

@@ -48,13 +48,17 @@ impl Engine {
 
         // An earlier attempt may have left an unverified snapshot. If it is intact and current, no new one is needed.
         let (unverified, damaged) = find_unverified(&**store, &self.keys, &membership).await?;
-        let previous = match unverified {
-            Some(snapshot) => Some((snapshot.manifest.created_at, self.verify(&**store, &snapshot, node).await)),
+        let previous = match &unverified {
+            Some(snapshot) => Some((&snapshot.manifest, self.verify(&**store, snapshot, node).await)),
             None => None,
         };
         let status = client.status().await.map_err(|error| chain(&error))?;
         match previous {
-            Some((_, Ok(receipt))) if receipt.revision >= status.revision => return Ok(receipt),
+            Some((manifest, Ok(receipt))) if receipt.revision >= status.revision => {
+                if self.is_in_live_history(manifest, receipt.revision).await? {
+                    return Ok(receipt);
+                }
+            }
             None | Some((_, Ok(_))) => {}
             Some((_, Err(error @ VerifyError::Damaged { .. }))) => tracing::warn!(
                 %error,
@@ -63,7 +67,7 @@ impl Engine {
             ),
             // Verification did not finish, usually for lack of disk space, which would affect a new snapshot too.
             // So take a new one only after a full snapshot interval, and fail until then.
-            Some((taken_at, Err(error))) if has_elapsed(taken_at, world.policy.archive_interval) => {
+            Some((manifest, Err(error))) if has_elapsed(manifest.created_at, world.policy.archive_interval) => {
                 tracing::info!(%error, "previous snapshot failed verification; taking a new one");
             }
             Some((_, Err(error))) => return Err(error.to_string()),
