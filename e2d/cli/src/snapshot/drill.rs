@@ -99,12 +99,12 @@ pub(super) async fn restore(
     let free_bytes = durable::free_bytes(&work_dir).map_err(unusable)?;
     let etcd_minor = etcd.version.to_string().split('.').nth(1).and_then(|minor| minor.parse().ok());
     let file_bytes = snapshot.manifest.plain.size_bytes;
-    let size = DatabaseSize {
+    let database = DatabaseSize {
         file_bytes,
         used_bytes: used_bytes.unwrap_or(file_bytes),
         quota_bytes: quota_bytes.map_or(0, NonZeroU64::get),
     };
-    let needed_bytes = disk_bytes(file_bytes, etcd_minor).max(scratch::drill_bytes(&work_dir, Some(size)));
+    let needed_bytes = disk_bytes(file_bytes, etcd_minor).max(scratch::drill_bytes(&work_dir, Some(database)));
     if free_bytes < needed_bytes {
         let error = CommandError::NoSpace { directory: work_dir, free_bytes, needed_bytes };
         return Err(Failure::failed_with_hint(error, hint).reason(CoreCode::InsufficientDiskSpace));
