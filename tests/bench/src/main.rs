@@ -75,6 +75,9 @@ struct Arguments {
     /// Runs T18, T22 or T23 with little data and short windows, to test the benchmark itself.
     #[arg(long, conflicts_with = "record")]
     trial: bool,
+    /// Runs one case of T23, such as "an agent".
+    #[arg(long, conflicts_with = "record")]
+    case: Option<String>,
 }
 
 /// A benchmark, by the number of its goal in `docs/design/guarantees.md`.
@@ -143,7 +146,7 @@ fn run(arguments: Arguments) -> Result<ExitCode> {
             Name::T20 => Box::pin(names::measure(&run, record)).await,
             Name::T21 => Box::pin(proofs::measure(&run, record)).await,
             Name::T22 => Box::pin(old_versions::measure(&run, record, arguments.trial)).await,
-            Name::T23 => Box::pin(yielding::measure(&run, record, arguments.trial)).await,
+            Name::T23 => Box::pin(yielding::measure(&run, record, arguments.trial, arguments.case.as_deref())).await,
         })?;
         print_results(&record);
         all_passed &= record.passed();

@@ -9,7 +9,7 @@ use crate::record::{Record, Series, Verdict};
 use crate::run::Run;
 use crate::supervised::{Store, Supervised};
 use crate::wait::{run_command, settle, sleep, until};
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, ensure};
 use camino::Utf8Path;
 use e2d_etcd::durable::free_bytes;
 use hardware::Hardware;
@@ -47,9 +47,9 @@ struct Samples {
     failed_puts: usize,
 }
 
-pub(crate) async fn measure(run: &Run, record: &mut Record, is_trial: bool) -> Result<()> {
+pub(crate) async fn measure(run: &Run, record: &mut Record, is_trial: bool, only: Option<&str>) -> Result<()> {
     let megabytes = if is_trial { TRIAL_DATABASE_MB } else { DATABASE_MB };
-    record.what = "Each machine has a disk like a default gp3 volume: 125 MiB/s, with a queue of 64 requests of 256 KiB. A node \
+    record.what = "Each machine has a disk like a default gp3 volume: 125 MiB/s, with a queue of 64 requests of 256 KiB and a readahead of 128 KiB. A node \
         has 8 GiB of memory; an agent and its etcd share 2 GiB. The store is on another disk. The member on the machine that \
         does the work takes 200 puts a second, whose latency counts from when they were due. The leader takes the \
         snapshot, and a follower runs `e2d snapshot verify --drill`. The baseline reads etcd's snapshot stream at 30 MB/s, \
@@ -60,7 +60,9 @@ pub(crate) async fn measure(run: &Run, record: &mut Record, is_trial: bool) -> R
     record.data_set = format!("{megabytes} MB of {}", data::DESCRIPTION);
     record.checked = "each snapshot is verified, and each drill matches the cluster".into();
 
-    for case in CASES {
+    let cases: Vec<Case> = CASES.into_iter().filter(|case| only.is_none_or(|name| name == case.name)).collect();
+    ensure!(!cases.is_empty(), "the cases are {:?}", CASES.map(|case| case.name));
+    for case in cases {
         Box::pin(measure_case(run, record, case, megabytes)).await?;
     }
     Ok(())
@@ -75,6 +77,7 @@ async fn measure_case(run: &Run, record: &mut Record, case: Case, megabytes: u64
         hardware.push(Hardware::attach(&mut cluster.machines, n, case.memory_gib)?);
     }
     Box::pin(fill(&mut cluster, case, megabytes)).await?;
+    hardware.iter().try_for_each(Hardware::use_default_readahead)?;
 
     let [mut baseline, mut snapshot, mut drill] =
         ["paced stream (baseline)", "snapshot", "drill"].map(|work| Samples::new(&format!("{}, {work}", case.name)));

@@ -13,7 +13,9 @@ use std::time::Duration;
 const DISK_SIZE: &str = "8G";
 /// 125 MiB/s in bits a second, as nbdkit takes it.
 const RATE: &str = "rate=1000M";
-const QUEUE: [(&str, &str); 2] = [("max_sectors_kb", "256"), ("nr_requests", "64")];
+/// With a smaller readahead, etcd stalls past its request timeout when it remaps the growing database.
+const QUEUE: [(&str, &str); 3] = [("max_sectors_kb", "256"), ("nr_requests", "64"), ("read_ahead_kb", "2560")];
+const DEFAULT_READAHEAD_KB: &str = "128";
 const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Dropping it removes the disk and the cgroup. The machine's processes must have exited by then.
@@ -47,6 +49,11 @@ impl Hardware {
         Ok(hardware)
     }
 
+    /// Gives the disk Linux's default readahead, once the database has its size.
+    pub(super) fn use_default_readahead(&self) -> Result<()> {
+        set_queue(self.device.as_ref().context("no disk")?, "read_ahead_kb", DEFAULT_READAHEAD_KB)
+    }
+
     fn mount_disk(&mut self) -> Result<Utf8PathBuf> {
         let dir = self.dir.clone();
         run(&["mount", "-t", "tmpfs", "-o", &format!("size={DISK_SIZE}"), "none", dir.as_str()])?;
@@ -74,7 +81,7 @@ impl Hardware {
         let device = run(&["losetup", "--find", "--show", "--direct-io=on", volume.as_str()])?;
         let device = self.device.insert(device.trim().to_owned());
         for (setting, value) in QUEUE {
-            fs_err::write(format!("/sys/block/{}/queue/{setting}", device.trim_start_matches("/dev/")), value)?;
+            set_queue(device, setting, value)?;
         }
 
         run(&["mkfs.ext4", "-q", "-E", "nodiscard,lazy_itable_init=0", "-N", "8192", device])?;
@@ -100,6 +107,10 @@ impl Drop for Hardware {
             let _ = fs_err::remove_dir(dir);
         }
     }
+}
+
+fn set_queue(device: &str, setting: &str, value: &str) -> Result<()> {
+    Ok(fs_err::write(format!("/sys/block/{}/queue/{setting}", device.trim_start_matches("/dev/")), value)?)
 }
 
 /// Returns the cgroup in which to create one with a memory limit, and the name of that limit's file.
