@@ -42,7 +42,7 @@ fn an_unverified_snapshot_beyond_the_next_branch_does_not_count_as_a_backup() ->
     // Leave only the snapshot of revision 2, unverified, and with a manifest from before that write.
     let (first, second) = (format!("{:020}", 1), format!("{:020}", 2));
     let script = format!(
-        r#"cd store/archives/* && rm {first}-* *.check && sed -i 's/"revision": 2,/"revision": 1,/' *.manifest &&
+        r#"cd store/archives/* && rm {first}-* && rm *.check && sed -i 's/"revision": 2,/"revision": 1,/' *.manifest &&
         for file in {second}-*; do mv $file {first}-${{file#*-}}; done"#
     );
     cluster.sh(0, &script)?;
