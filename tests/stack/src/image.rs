@@ -117,6 +117,7 @@ fn prepare_disk(host: &Host) -> Result<()> {
     let write = |path: &str, text: &str| write(host, path, text);
     write_base(host, is_vpc_enforced(host).then_some(STS_ENDPOINT).as_slice())?;
     write("etc/systemd/resolved.conf", &format!("[Resolve]\nDNS={}\nLLMNR=no\n", Cloud::RESOLVER))?;
+    write("etc/systemd/system/containers.service", include_str!("image/containers.service"))?;
     write("etc/systemd/system/user-data.service", include_str!("image/user-data.service"))?;
     write("etc/systemd/system/proxy-health.service", include_str!("image/proxy-health.service"))?;
     write(

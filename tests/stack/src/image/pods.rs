@@ -80,7 +80,7 @@ pub(super) fn files(host: &Host) -> Result<Vec<(&'static str, String)>> {
         ("etc/ssl/certs/test-cloud.pem", fs_err::read_to_string(ca)?),
         ("etc/cni/net.d/10-pods.conflist", network.to_string()),
         ("usr/local/lib/image.sh", include_str!("../../../kube/src/image.sh").into()),
-        ("etc/systemd/system/user-data.service.d/images.conf", format!("[Service]\n{}", imports.concat())),
+        ("etc/systemd/system/containers.service.d/images.conf", format!("[Service]\n{}", imports.concat())),
         // The real kube-proxy answers its own health check.
         ("etc/systemd/system/multi-user.target.d/cloud.conf", "[Unit]\nWants=user-data.service\n".into()),
     ])
