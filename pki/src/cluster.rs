@@ -69,9 +69,19 @@ impl ClusterCa {
             Self::Kubernetes => ("Kubernetes Cluster ", " Root CA 1"),
             Self::Aggregation => ("Kubernetes Cluster ", " Proxy Root CA 1"),
         };
-        let cluster = shorten(cluster, crate::MAX_ATTRIBUTE_LENGTH - prefix.len() - suffix.len());
-        subject(&format!("{prefix}{cluster}{suffix}"), "Thunder", environment)
+        ca_name(prefix, cluster, suffix, environment)
     }
+}
+
+/// Returns the subject of a cluster's first admin CA; see [`secrets::ADMIN_CA_FILES`].
+#[must_use]
+pub fn admin_ca_name(cluster: &str, environment: &str) -> Name {
+    ca_name("Kubernetes Cluster ", cluster, " Admin CA 1", environment)
+}
+
+fn ca_name(prefix: &str, cluster: &str, suffix: &str, environment: &str) -> Name {
+    let cluster = shorten(cluster, crate::MAX_ATTRIBUTE_LENGTH - prefix.len() - suffix.len());
+    subject(&format!("{prefix}{cluster}{suffix}"), "Thunder", environment)
 }
 
 /// Truncates a name to `limit` characters. A hash suffix keeps similar names distinct.

@@ -90,7 +90,7 @@ impl Name {
 
     /// Returns the name for the next CA in a rotation: `… Root CA 1` becomes `… Root CA 2`.
     #[must_use]
-    pub(crate) fn successor(&self) -> Self {
+    pub fn successor(&self) -> Self {
         let next = |value: &str| match value.rsplit_once(' ').map(|(text, number)| (text, number.parse::<u32>())) {
             Some((text, Ok(number))) => format!("{text} {}", number.saturating_add(1)),
             _ => format!("{value} 2"),

@@ -19,6 +19,13 @@ pub const ENCRYPTION_KEYS: &str = "pki/encryption.keys";
 /// e2d's gossip key: 32 bytes in base64. It is separate from the CA key so that rotating the CA does not interrupt
 /// gossip.
 pub const GOSSIP_KEY: &str = "etcd/gossip.key";
+/// The gossip keys that e2d accepts, one per line: the old and the new one during a rotation. Only [`GOSSIP_KEY`]
+/// encrypts, so replacing that one secret switches from one key to the other.
+pub const ACCEPTED_GOSSIP_KEYS: &str = "etcd/gossip.keys";
+/// The bundle and the key of the CA that signs only admin certificates, so that those can be revoked on their own.
+pub const ADMIN_CA_FILES: [&str; 2] = ["pki/admin-ca.crt", "pki/admin-ca.key"];
+/// The key of the service DNS pool. Its default is derived from [`GOSSIP_KEY`].
+pub const POOL_KEY: &str = "services/gossip.key";
 
 /// Parses the content of [`ENCRYPTION_KEYS`] into pairs of name and key.
 ///
@@ -95,6 +102,13 @@ pub fn names() -> impl Iterator<Item = (String, bool)> {
         (GOSSIP_KEY.into(), true),
         (ENCRYPTION_KEYS.into(), true),
     ])
+}
+
+/// Returns the name of each secret that a cluster may lack, and whether it is private.
+pub fn optional_names() -> impl Iterator<Item = (String, bool)> {
+    let [admin_bundle, admin_key] = ADMIN_CA_FILES;
+    let names = [(admin_bundle, false), (admin_key, true), (ACCEPTED_GOSSIP_KEYS, true), (POOL_KEY, true)];
+    names.into_iter().map(|(name, is_private)| (name.to_owned(), is_private))
 }
 
 fn secret_name(cluster_ca: ClusterCa, extension: &str) -> String {

@@ -8,7 +8,7 @@ use camino::Utf8PathBuf;
 use clap::Args;
 use e2d_backup::secrets::{self, Secrets, SecretsBackup, SecretsError};
 use e2d_core::base::id::Nonce;
-use e2d_pki::cluster::secrets::{check_ca_pairs, names};
+use e2d_pki::cluster::secrets::{check_ca_pairs, names, optional_names};
 use e2d_pki::secret_store::{DirectorySecretStore, SecretStore as _};
 use jiff::Timestamp;
 use zeroize::Zeroizing;
@@ -84,8 +84,9 @@ impl SecretsArgs {
 
             let mut table = Table::new(&["FILE", "RESULT"]);
             for (name, text) in &secrets {
-                // A file is private unless `names` lists it as public.
-                let is_private = names().all(|(known, is_private)| known != *name || is_private);
+                // A file is private unless it is known to be public.
+                let is_private =
+                    names().chain(optional_names()).all(|(known, is_private)| known != *name || is_private);
                 let written = self.secret_store().create(name, text.as_bytes(), is_private).await;
                 let written = written.map_err(failure(RunCode::LocalWriteFailed))?;
                 table.row([self.folder.join(name).into_string(), if written { "written" } else { "kept" }.into()]);
@@ -100,8 +101,12 @@ impl SecretsArgs {
 
     async fn read(&self) -> Result<Secrets, Failure> {
         let mut secrets = Secrets::new();
-        for (name, _) in names() {
+        for (name, _) in names().chain(optional_names()) {
             let read = self.secret_store().read(&name).await.map_err(failure(Code::SecretsUnreadable))?;
+            if read.is_none() && optional_names().any(|(optional, _)| optional == name) {
+                continue;
+            }
+
             let missing = || SecretsCommandError::Missing { folder: self.folder.clone(), name: name.clone() };
             let value = read.ok_or_else(|| {
                 let hint =
