@@ -6,7 +6,7 @@ cd "$(dirname "$0")"
 # Each unit with its maximum exposure score, in tenths. README.md explains the remaining exposure.
 units='e2d:14 e2d-agent:17 e2d-renew:14 kube-apiserver:15 kube-controller-manager:12 kube-scheduler:12 aws-iam-authenticator:12
     kube-controller-dns:12 kube-etcd-metrics:12 kube-host-dns:12
-    kube-watchdog:16 kube-node-controller:12 kube-route-failover:12 kube-drain:16 control-plane-advertise:21'
+    kube-admin-ca:16 kube-watchdog:16 kube-node-controller:12 kube-route-failover:12 kube-drain:16 control-plane-advertise:21'
 
 root=$(mktemp -d)
 trap 'rm -rf "$root"' EXIT

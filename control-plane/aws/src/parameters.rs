@@ -11,7 +11,7 @@ use crate::recent_writes::RecentWrites;
 use aws_config::SdkConfig;
 use aws_sdk_ssm::Client;
 use aws_sdk_ssm::types::{ParameterStringFilter, ParameterTier, ParameterType, Tag};
-use e2d_pki::cluster::secrets::names;
+use e2d_pki::cluster::secrets::{names, optional_names};
 use e2d_pki::secret_store::{BoxFuture, SecretStore, SecretStoreError};
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -20,8 +20,6 @@ use zeroize::Zeroizing;
 const DEFAULT_KEY: &str = "alias/aws/ssm";
 /// A parameter that `control-plane up` publishes next to the secrets, and `down` keeps.
 const MANAGED_MARKER: &str = "outputs/kubernetes_version";
-/// The service pool's key, which `names` omits because it is optional.
-const POOL_KEY: &str = "services/gossip.key";
 const BACKOFF_MILLIS: [u64; 5] = [200, 500, 1000, 2000, 4000];
 
 /// The secrets under a path, such as `/Infrastructure/prod/k8s-controllers/prod`.
@@ -75,7 +73,7 @@ impl Parameters {
     pub async fn reencrypt(&self) -> Result<Vec<String>, AwsError> {
         let Some(key) = &self.key else { return Ok(Vec::new()) };
         let (current, mut changed) = (self.keys().await?, Vec::new());
-        for (name, is_private) in names().chain([(POOL_KEY.into(), true)]) {
+        for (name, is_private) in names().chain(optional_names()) {
             if is_private
                 && current.get(&self.full_name(&name)).is_some_and(|current| current != key)
                 && let Some(value) = self.get(&name).await?

@@ -9,7 +9,7 @@ use config::{Config, KeySource};
 use control_plane_runtime::code::Code;
 use control_plane_runtime::error::Coded;
 use control_plane_runtime::node::systemd;
-use control_plane_services::{PoolKey, Seed, Service, Services, advertise};
+use control_plane_services::{Pool, PoolKey, Seed, Service, Services, advertise};
 use e2d_terminal::exit::{Exit, Failure};
 use e2d_terminal::output::{self, Table};
 use std::io::ErrorKind;
@@ -20,6 +20,9 @@ use tokio::signal::unix::{SignalKind, signal};
 const LOG_TARGET: &str = "control_plane::cli::advertise";
 
 const ADDRESS_CHECK_INTERVAL: Duration = Duration::from_secs(2);
+const KEY_FILE_INTERVAL: Duration = Duration::from_secs(5);
+/// Shorter than a roll of the controllers, which separates the steps of a rotation. Each read is a billed KMS request.
+const KEY_STORE_INTERVAL: Duration = Duration::from_mins(2);
 const EXAMPLE: &str = "\
 Each service resolves as NAME.service.CLUSTER_DOMAIN while its check passes. To run this command under systemd, enable \
 control-plane-advertise.service.
@@ -51,14 +54,42 @@ impl AdvertiseArgs {
     pub(super) fn run(self) -> Result<(), Failure> {
         let config = Config::read(&self.config)?;
         let runtime = super::runtime()?;
-        let key = match &config.key {
-            KeySource::File(path) => pool::read_key(path)?,
-            KeySource::Store(store) => runtime.block_on(store.pool_key())?,
-        };
+        let key = runtime.block_on(read_key(&config.key))?;
         let result = if self.check { list(&config.services) } else { runtime.block_on(serve(config, &key)) };
         // A DNS lookup cannot be cancelled, and must not delay the exit.
         runtime.shutdown_background();
         result
+    }
+}
+
+async fn read_key(source: &KeySource) -> Result<PoolKey, Failure> {
+    match source {
+        KeySource::File(path) => pool::read_key(path),
+        KeySource::Store(store) => store.pool_key().await,
+    }
+}
+
+/// Takes each new pool key of a rotation, so that the services stay advertised. Never returns.
+async fn follow_key(pool: &Pool, source: &KeySource) {
+    let interval = match source {
+        KeySource::File(_) => KEY_FILE_INTERVAL,
+        KeySource::Store(_) => KEY_STORE_INTERVAL,
+    };
+
+    let mut was_readable = true;
+    loop {
+        tokio::time::sleep(interval).await;
+        let key = Box::pin(read_key(source)).await;
+        match &key {
+            Ok(key) => pool.set_key(key).await,
+            Err(_) if was_readable => tracing::warn!(
+                target: LOG_TARGET,
+                reason = %Code::InvalidPoolKey,
+                "cannot read the pool key; keeping the previous one. Next: `control-plane advertise --check`"
+            ),
+            Err(_) => {}
+        }
+        was_readable = key.is_ok();
     }
 }
 
@@ -96,6 +127,7 @@ async fn serve(config: Config, key: &PoolKey) -> Result<(), Failure> {
         () = advertise(&pool, &config.services, report, stop) => {
             tracing::info!(target: LOG_TARGET, "withdrew all services");
         }
+        () = follow_key(&pool, &config.key) => {}
         () = address_lost(ip) => {
             let error = Coded::new(Code::PoolListenFailed, format!("this machine no longer has address {ip}"));
             return Err(super::failed(error.hint("restart the advertiser; its unit does").exit(Exit::TryAgain).into()));

@@ -19,6 +19,10 @@ pub(super) const HABITS: &[Habit] = &[
     Habit::new(&["validate"], "`control-plane config check` checks the file, and `control-plane doctor` the cluster"),
     Habit::new(&["get", "describe"], "use `control-plane status` or `control-plane outputs`"),
     Habit::new(&["export", "login"], "use `control-plane kubeconfig`"),
+    Habit::new(
+        &["certs", "renew", "promote", "distrust"],
+        "certificates are renewed automatically, and `control-plane rotate start` replaces the CAs and keys",
+    ),
     Habit::new(&["stop", "start"], "use `control-plane pause` and `control-plane resume`"),
     Habit::new(&["backup"], "backups are continuous; `control-plane snapshot save` takes a snapshot now"),
     Habit::new(

@@ -20,16 +20,15 @@ use std::net::Ipv4Addr;
 
 /// Arguments of `kubeconfig`.
 #[derive(Debug, Args)]
-#[command(
-    after_help = "The client certificate grants cluster-admin access for one year, so the file is written with mode 0600. \
-    Rerunning the command keeps the certificate until the last quarter of its lifetime, then reissues it with a new key.\n\n\
+#[command(after_help = "The client certificate grants cluster-admin access, so the file is written with mode 0600. \
+    It lasts for the cluster's `admin_certificate_hours`, or else one year. Rerunning the command keeps the certificate \
+    until the last quarter of its lifetime, then reissues it with a new key.\n\n\
     With --aws the file contains no credentials and can be shared. Each user needs aws-iam-authenticator and an IAM \
     identity that is mapped in the cluster.\n\n\
     Examples:\n  control-plane kubeconfig --kubeconfig admin.yaml\n  \
     control-plane kubeconfig --secrets ./secrets --kubeconfig admin.yaml\n  \
     control-plane kubeconfig --secrets ./secrets --aws --role arn:aws:iam::123456789012:role/admins \\\n    \
-    --kubeconfig shared.yaml"
-)]
+    --kubeconfig shared.yaml")]
 pub struct KubeconfigArgs {
     /// Secret store: a directory (such as /etc/kubernetes on a controller), `ssm:/PATH`, or `ssm:` for that of the deployed cluster
     #[arg(long, value_name = "STORE", default_value = "ssm:")]

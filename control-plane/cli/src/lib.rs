@@ -3,6 +3,7 @@
 //! This crate is internal: any release may change its items. The package `control-plane` has the released API.
 
 mod addons;
+mod admin_ca;
 mod advertise;
 mod backups;
 mod boot;
@@ -32,6 +33,7 @@ mod node_controller;
 mod outputs;
 mod pool;
 mod preview;
+mod rotate;
 mod secret_store;
 mod secrets;
 mod site;
@@ -75,6 +77,7 @@ pub use undo::UndoArgs;
 pub use up::UpArgs;
 pub use watchdog::Watchdog;
 
+use admin_ca::FollowAdminCaArgs;
 use clap::{Arg, CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use control_plane_runtime::code::Code;
 use control_plane_runtime::error::Reported;
@@ -86,6 +89,7 @@ use e2d_terminal::output::Format;
 use e2d_terminal::version;
 use etcd_metrics::EtcdMetricsArgs;
 use habits::HABITS;
+use rotate::{RevokeAdminsArgs, RotateCommand};
 use site::SiteCommand as _;
 use source::SourceCommand as _;
 use std::ffi::OsString;
@@ -96,7 +100,7 @@ const GROUPS: &[(&str, &[&str])] = &[
     ("Create and delete", &["init", "plan", "up", "addons", "down", "local"]),
     ("Inspect and connect", &["status", "doctor", "verify", "outputs", "kubeconfig"]),
     ("Back up and restore", &["snapshot", "history", "browse", "undo", "restore"]),
-    ("Maintain", &["roll", "pause", "resume", "disks"]),
+    ("Maintain", &["roll", "pause", "resume", "rotate", "revoke-admins", "disks"]),
     ("Set up your own machines", &["secrets", "installer", "boot", "token", "join"]),
     ("Tools", &["config", "template", "completions", "version"]),
     ("Daemons", &["advertise", "dns", "node-controller"]),
@@ -207,6 +211,14 @@ pub enum Verb {
     /// List or delete the EBS volumes of deleted claims
     #[command(subcommand)]
     Disks(DisksCommand),
+    /// Replace a cluster's CAs and keys while it runs
+    #[command(subcommand)]
+    Rotate(Box<RotateCommand>),
+    /// Revoke every admin certificate, and write a new admin kubeconfig
+    RevokeAdmins(Box<RevokeAdminsArgs>),
+    /// Copy the admin CA from Parameter Store to this controller; run by systemd
+    #[command(hide = true)]
+    FollowAdminCa(FollowAdminCaArgs),
     /// Relay the metrics of etcd and e2d to the network; run by systemd
     #[command(hide = true)]
     EtcdMetrics(EtcdMetricsArgs),
@@ -240,6 +252,7 @@ impl Verb {
             | Self::Watchdog(_)
             | Self::RouteFailover(_)
             | Self::EtcdMetrics(_)
+            | Self::FollowAdminCa(_)
             | Self::DrainOnTermination => logging::start_for_daemon(),
             _ => logging::start_for_command(),
         }
@@ -282,6 +295,9 @@ impl Verb {
             Self::Version { output } => version::print("control-plane", output),
             Self::Generate(what) => what.execute(),
             Self::Disks(command) => command.run(),
+            Self::Rotate(command) => command.run(),
+            Self::RevokeAdmins(args) => args.run(),
+            Self::FollowAdminCa(args) => args.run(),
             Self::EtcdMetrics(args) => args.run(),
             Self::Verify(args) => args.run(),
         };

@@ -3,7 +3,9 @@
 use camino::{Utf8Path, Utf8PathBuf};
 use control_plane_aws::Parameters;
 use control_plane_runtime::code::Code;
-use control_plane_runtime::node::controller::{CONFIG_DIR, SecretReadError, SharedSecrets, add_pool_key};
+use control_plane_runtime::node::controller::{
+    CONFIG_DIR, SecretReadError, SharedSecrets, add_pool_key, set_parameter_path,
+};
 use control_plane_runtime::support::pool_key;
 use control_plane_services::PoolKey;
 use e2d_pki::secret_store::{DirectorySecretStore, SecretStore};
@@ -56,6 +58,10 @@ impl SecretStoreLocation {
     /// Reads the secrets of the controller under `root`. A bad pool key affects only service DNS, so it is a warning.
     pub(super) async fn read_for_boot(&self, root: &Utf8Path) -> Result<SharedSecrets, Failure> {
         let mut secrets = self.read().await?;
+        if let Self::Parameters(path) = self {
+            set_parameter_path(&mut secrets, path);
+        }
+
         let path = root.join(CONFIG_DIR).join(pool_key::NAME);
         let installed = fs_err::read_to_string(path).ok().map(Zeroizing::new);
         let installed = installed.filter(|key| PoolKey::parse(key.as_bytes()).is_ok());

@@ -6,6 +6,7 @@ use control_plane_runtime::code::Code;
 use control_plane_runtime::deploy::deployed::Deployed;
 use control_plane_runtime::deploy::disks;
 use control_plane_runtime::deploy::maintenance::Clients;
+use control_plane_runtime::deploy::rotation::RotationStatus;
 use control_plane_runtime::deploy::status::{Status, Summary};
 use e2d_terminal::exit::{Exit, Failure};
 use e2d_terminal::output;
@@ -29,7 +30,8 @@ impl StatusArgs {
     pub(super) fn run(self) -> Result<(), Failure> {
         let status = self.target.run(async |target| {
             let deployed = Deployed::load(&target).await?;
-            let world = Clients::new(&deployed).await?.observe().await?;
+            let clients = Clients::new(&deployed).await?;
+            let world = clients.observe().await?;
             let state = target.operations().read().await?;
 
             let is_api_ready = world.controllers.iter().any(|controller| controller.api.is_ok());
@@ -42,6 +44,7 @@ impl StatusArgs {
                 stack_status: deployed.stack.status,
                 locked_by: state.holder.filter(|holder| !holder.has_exited()),
                 released_disks,
+                rotation: RotationStatus::new(state.record.rotation.as_ref(), &clients.secrets),
                 outputs: deployed.features,
             };
             Ok(Status::new(summary, &world, &state.record))

@@ -59,12 +59,8 @@ pub(super) struct PlanArgs {
 pub struct UpArgs {
     #[command(flatten)]
     plan: PlanArgs,
-    /// File to write or merge the admin kubeconfig into [default: NAME-admin.kubeconfig]
-    #[arg(long, value_name = "FILE")]
-    kubeconfig: Option<Utf8PathBuf>,
-    /// File to write or merge the IAM kubeconfig into [default: NAME-iam.kubeconfig]
-    #[arg(long, value_name = "FILE")]
-    iam_kubeconfig: Option<Utf8PathBuf>,
+    #[command(flatten)]
+    kubeconfigs: KubeconfigPaths,
     /// Do not wait for the API servers or apply the add-ons
     #[arg(long)]
     no_wait: bool,
@@ -79,6 +75,27 @@ pub struct UpArgs {
     /// Print the changes without applying them, like `control-plane plan`
     #[arg(dry_run_flag())]
     dry_run: bool,
+}
+
+/// Where a command writes the cluster's kubeconfigs.
+#[derive(Debug, Args)]
+pub(super) struct KubeconfigPaths {
+    /// File to write or merge the admin kubeconfig into [default: NAME-admin.kubeconfig]
+    #[arg(long, value_name = "FILE")]
+    kubeconfig: Option<Utf8PathBuf>,
+    /// File to write or merge the IAM kubeconfig into [default: NAME-iam.kubeconfig]
+    #[arg(long, value_name = "FILE")]
+    iam_kubeconfig: Option<Utf8PathBuf>,
+}
+
+impl KubeconfigPaths {
+    /// Returns the paths of the admin and the IAM kubeconfig.
+    pub(super) fn of(&self, target: &Target) -> (Utf8PathBuf, Utf8PathBuf) {
+        let default_path = |user| format!("{}-{user}.kubeconfig", target.name).into();
+        let admin_path = self.kubeconfig.clone().unwrap_or_else(|| default_path("admin"));
+        let iam_path = self.iam_kubeconfig.clone().unwrap_or_else(|| default_path("iam"));
+        (admin_path, iam_path)
+    }
 }
 
 impl PlanArgs {
@@ -167,9 +184,7 @@ impl UpArgs {
         let api_load_balancer = Box::pin(up::api_load_balancer::converge(&deployed, &admin, &groups, wait)).await?;
         changes += api_load_balancer.changes;
 
-        let default_path = |user| format!("{}-{user}.kubeconfig", target.name).into();
-        let admin_path = self.kubeconfig.clone().unwrap_or_else(|| default_path("admin"));
-        let iam_path = self.iam_kubeconfig.clone().unwrap_or_else(|| default_path("iam"));
+        let (admin_path, iam_path) = self.kubeconfigs.of(target);
         up::write_kubeconfigs(&deployed, &admin, &secrets, api_socket, &admin_path, &iam_path).await?;
 
         if api_socket.is_some() && !self.skip_addons {

@@ -341,6 +341,10 @@ pub struct Cluster {
     /// Host port of Traefik's metrics. Defaults to 9100, which node-exporter also needs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ingress_metrics_port: Option<u16>,
+    /// Lifetime in hours of the certificate in an admin kubeconfig, from 1 to 8760. Defaults to 8760, which is a year, and
+    /// `init` writes 24.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub admin_certificate_hours: Option<u32>,
 }
 
 /// A CNI plugin.

@@ -184,6 +184,10 @@ pub enum Code {
     ApiTargetDraining,
     ApiTargetUnhealthy,
     ServiceTargetPending,
+    AdminCaNotUpdated,
+    RotationRefused,
+    RotationPending,
+    CredentialInUse,
 }
 
 impl Code {

@@ -3,6 +3,7 @@
 //! They log through `tracing`, and each warning has a `reason` field. Operators search for some messages by their
 //! released text, so those keep their reason code and values in the message.
 
+pub mod admin_ca;
 pub(crate) mod election;
 pub mod etcd_metrics;
 pub mod node_controller;

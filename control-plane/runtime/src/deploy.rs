@@ -20,6 +20,7 @@ pub mod package;
 pub(crate) mod poll;
 pub mod releases;
 pub mod replica;
+pub mod rotation;
 pub mod service_balancers;
 pub mod signing_key;
 pub mod status;

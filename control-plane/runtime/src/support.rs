@@ -1,5 +1,7 @@
 //! Helpers that know nothing about controllers or stacks.
 
+pub(crate) mod admin_ca;
+pub(crate) mod bundle;
 pub mod child_log;
 pub(crate) mod concurrent;
 pub(crate) mod e2d_api;

@@ -55,6 +55,11 @@ impl Pool {
         self.gossip.me().addr
     }
 
+    /// Replaces the key, without leaving the pool.
+    pub async fn set_key(&self, key: &PoolKey) {
+        self.gossip.set_keys(key.0.clone()).await;
+    }
+
     /// Replaces the addresses that are contacted until they are members. Omit this member's own.
     pub async fn set_seeds(&self, seeds: Vec<SocketAddr>) {
         self.has_seeds.store(!seeds.is_empty(), Ordering::Relaxed);

@@ -50,6 +50,7 @@ pub(super) const CONTROL_PLANE: Product = Product {
         "e2d-renew.service",
         "e2d-renew.timer",
         "kube-.service.d/hardening.conf",
+        "kube-admin-ca.service",
         "kube-apiserver.service.d/log-rotation.conf",
         "kube-apiserver.service",
         "kube-controller-dns.service",

@@ -13,6 +13,7 @@ const LABEL_SYNTAX: &str = "1-63 characters of a-z, 0-9 and '-', alphanumeric at
 const MAX_DOMAIN_LENGTH: usize = 253 - "kubernetes.default.svc.".len();
 /// The longest backup retention that e2d supports.
 const MAX_RETENTION_DAYS: u32 = 365;
+const MAX_ADMIN_HOURS: u32 = 365 * 24;
 
 /// A validation error in a cluster file.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -155,6 +156,9 @@ fn controller_problems(cluster: &Cluster) -> Vec<String> {
     let invalid_sans = cluster.api_sans.iter().filter_map(|name| name.parse::<e2d_pki::Host>().err());
     messages.extend(invalid_sans.map(|error| format!("api_sans: {error}")));
     messages.extend(versions::problem(cluster.kubernetes_version()));
+    if let Some(hours) = cluster.admin_certificate_hours.filter(|hours| !(1..=MAX_ADMIN_HOURS).contains(hours)) {
+        messages.push(format!("admin_certificate_hours {hours} must be between 1 and {MAX_ADMIN_HOURS}"));
+    }
     messages
 }
 

@@ -28,7 +28,7 @@ use jiff::Timestamp;
 use std::time::Duration;
 
 /// The name of the lineage object in a backup store.
-const LINEAGE_OBJECT: &str = "lineage";
+pub(crate) const LINEAGE_OBJECT: &str = "lineage";
 /// The name of the object or file that records an unfinished restore.
 const RECORD: &str = "restore.json";
 

@@ -4,6 +4,7 @@ use crate::cluster::{Cluster, ClusterFile};
 use crate::code::Code;
 use crate::error::Coded;
 use crate::node::controller::SharedSecrets;
+use crate::support::bundle;
 use crate::support::input::yaml::Node;
 use anyhow::{Context as _, Result, bail, ensure};
 use camino::Utf8Path;
@@ -11,9 +12,10 @@ use control_plane_stack::Outputs;
 use e2d_pki::cluster::{ClusterCa, administrator};
 use e2d_pki::issue::is_up_to_date;
 use e2d_pki::kubeconfig::{CaBundle, Credential, Kubeconfig, inline_credential};
+use e2d_pki::leaf::BACKDATED;
 use e2d_pki::{Exposure, Owner};
 use e2d_terminal::output;
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 use serde_json::{Map, Value};
 use std::io::ErrorKind;
 use std::net::SocketAddr;
@@ -62,10 +64,18 @@ impl Endpoint<'_> {
 
     /// Renders a cluster-admin kubeconfig. Reuses the certificate in the file `existing` until it is due for renewal.
     pub fn admin(&self, secrets: &SharedSecrets, existing: Option<&Utf8Path>) -> Result<Zeroizing<String>> {
-        let ca = secrets.ca(ClusterCa::Kubernetes).map_err(|error| coded(Code::InvalidClusterCa, &error))?;
+        // A cluster from an earlier release has no admin CA until its Kubernetes CA has been rotated.
+        let ca = secrets.admin_ca().unwrap_or_else(|| secrets.ca(ClusterCa::Kubernetes));
+        let ca = ca.map_err(|error| coded(Code::InvalidClusterCa, &error))?;
+
         let user = format!("kubernetes-admin@{}", self.name);
         let environment = self.file.environment().unwrap_or_else(|| self.name.into());
-        let (leaf, now) = (administrator(&environment, self.cluster.key_type.into()), Timestamp::now());
+        let mut leaf = administrator(&environment, self.cluster.key_type.into());
+        if let Some(hours) = self.cluster.admin_certificate_hours {
+            leaf.life = SignedDuration::from_hours(hours.into());
+        }
+
+        let now = Timestamp::now();
         let mut kept = None;
         if let Some(path) = existing {
             let pair = read(path)?.and_then(|text| inline_credential(&parse(&text).ok()?.into(), &user));
@@ -75,7 +85,9 @@ impl Endpoint<'_> {
                     "{path} was world-readable; issuing a new key. Also rotate any other credentials in the file"
                 ));
             }
-            kept = pair.filter(|pair| is_up_to_date(&leaf, pair, exposure, ca.certificate(), now));
+            kept = pair
+                .filter(|pair| is_up_to_date(&leaf, pair, exposure, ca.certificate(), now))
+                .filter(|(certificate, _)| !outlives(certificate, leaf.life));
         }
         let pair = kept.map_or_else(|| ca.issue_in_memory(&leaf, now), Ok);
         let (certificate, key) = &pair.map_err(|error| coded(Code::CertificateNotIssued, &error))?;
@@ -95,6 +107,11 @@ impl Endpoint<'_> {
         config["clusters"][0]["cluster"]["tls-server-name"] = name.into();
         Ok(serde_saphyr::to_string(&config)?.into())
     }
+}
+
+/// Returns whether a certificate was issued for longer than `life`, as it is after the setting has been lowered.
+fn outlives(certificate: &str, life: SignedDuration) -> bool {
+    bundle::parse(certificate).iter().any(|certificate| certificate.validity.lifetime() > life + BACKDATED)
 }
 
 async fn resolve(name: &str, port: u16) -> Vec<SocketAddr> {
@@ -213,6 +230,45 @@ pub(super) mod tests {
             let expected = if is_replaced { ("https://203.0.113.1:443", Some(SERVER_NAME)) } else { ("name", None) };
             assert_eq!((endpoint.server.as_str(), endpoint.tls_server_name), expected, "{name:?} {reached:?}");
         }
+    }
+
+    /// Returns the certificate in the admin kubeconfig at `path`, after a renewal with this lifetime.
+    fn renew(path: &Utf8Path, secrets: &SharedSecrets, hours: Option<u32>) -> e2d_pki::Certificate {
+        let mut file = ClusterFile::local(443);
+        file.clusters[0].admin_certificate_hours = hours;
+        let server = "https://192.0.2.1".into();
+        let endpoint = Endpoint { file: &file, cluster: &file.clusters[0], name: "a", server, tls_server_name: None };
+
+        let text = endpoint.admin(secrets, Some(path)).unwrap();
+        let (certificate, _) = inline_credential(&parse(&text).unwrap().into(), "kubernetes-admin@a").unwrap();
+        write(path, text).unwrap();
+        bundle::parse(&certificate).remove(0)
+    }
+
+    fn add_ca(secrets: &mut SharedSecrets, stem: &str) {
+        let ca = e2d_pki::Ca::create(&e2d_pki::Name::new(stem), e2d_pki::KeyType::EcdsaP256, Timestamp::now()).unwrap();
+        secrets.set(&format!("{stem}.crt"), &ca.certificate_pem());
+        secrets.set(&format!("{stem}.key"), &ca.key_pem().unwrap());
+    }
+
+    #[test]
+    fn an_admin_certificate_is_replaced_for_a_shorter_lifetime_or_an_admin_ca() {
+        let directory = tempfile::tempdir().unwrap();
+        let path = &Utf8Path::from_path(directory.path()).unwrap().join("kubeconfig");
+        let mut secrets = SharedSecrets::default();
+        add_ca(&mut secrets, "pki/ca");
+
+        let released = renew(path, &secrets, None);
+        assert_eq!(released.issuer.common_name(), "pki/ca");
+        assert_eq!(released.validity.lifetime(), SignedDuration::from_hours(8760) + BACKDATED);
+        assert_eq!(renew(path, &secrets, None).serial, released.serial);
+
+        let short = renew(path, &secrets, Some(24));
+        assert_eq!(short.validity.lifetime(), SignedDuration::from_hours(24) + BACKDATED);
+        assert_eq!(renew(path, &secrets, Some(24)).serial, short.serial);
+
+        add_ca(&mut secrets, "pki/admin-ca");
+        assert_eq!(renew(path, &secrets, Some(24)).issuer.common_name(), "pki/admin-ca");
     }
 
     /// S22: merging replaces only the entries with the same name, and rejects a file that is not a kubeconfig.

@@ -26,6 +26,8 @@ pub use plan::roll::{RollOptions, Scope, roll_order};
 pub use plan::workers::workers_to_replace;
 pub(crate) use step::summarize;
 pub use world::{Controller, Worker, World};
+#[cfg(test)]
+pub(crate) use world::{Etcd, Node};
 pub(crate) use world::{EtcdState, NodeGroup, Problem};
 
 use crate::deploy::deployed::Deployed;

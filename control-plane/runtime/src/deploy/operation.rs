@@ -1,4 +1,4 @@
-//! The lock and progress record that `up`, `roll`, `pause`, `resume` and `down` share.
+//! The lock and progress record that `up`, `roll`, `pause`, `resume`, `rotate` and `down` share.
 //!
 //! Both are in one S3 object that is only written conditionally, so a run that lost the lock cannot change the record.
 

@@ -76,7 +76,7 @@ pub fn sync_warning(error: &anyhow::Error) -> String {
 
 /// Returns the first secret of `source` that `other` lacks, or has with another value.
 pub(crate) async fn first_difference(source: &Parameters, other: &Parameters) -> Result<Option<String>> {
-    for name in secrets::names().map(|(name, _)| name).chain([pool_key::NAME.into()]) {
+    for (name, _) in secrets::names().chain(secrets::optional_names()) {
         if let Some(value) = source.read(&name).await?
             && other.read(&name).await? != Some(value)
         {

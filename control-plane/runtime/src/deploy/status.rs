@@ -6,6 +6,7 @@ use crate::code::Code;
 use crate::deploy::disks::{self, ReleasedDisk};
 use crate::deploy::maintenance::{Controller, EtcdState, Problem, World, api_targets, health, sizes_to_restore};
 use crate::deploy::operation::{Activity, Holder, Phase, Record, Snapshot};
+use crate::deploy::rotation::RotationStatus;
 use control_plane_aws::Size;
 use control_plane_stack::FeatureOutputs;
 use e2d_terminal::output::Table;
@@ -45,6 +46,7 @@ pub struct Summary {
     pub locked_by: Option<Holder>,
     /// `None` if they could not be listed.
     pub released_disks: Option<Vec<ReleasedDisk>>,
+    pub rotation: Option<RotationStatus>,
     #[serde(skip)]
     pub outputs: FeatureOutputs,
 }
@@ -216,7 +218,7 @@ impl ControllerStatus {
 impl fmt::Display for Status {
     /// Writes the text report: a header, tables of controllers and node groups, the problems, and the next command.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Summary { cluster, endpoint, stack_status, locked_by, .. } = &self.summary;
+        let Summary { cluster, endpoint, stack_status, locked_by, rotation, .. } = &self.summary;
         let state = if self.booting { "booting" } else { self.state };
         writeln!(f, "Cluster:   {cluster} is {state}\nEndpoint:  {endpoint}")?;
         self.features.write_header(f)?;
@@ -231,6 +233,9 @@ impl fmt::Display for Status {
 
         if let Some(holder) = locked_by {
             writeln!(f, "Locked by: {holder}")?;
+        }
+        if let Some(rotation) = rotation {
+            writeln!(f, "Rotation:  {rotation}")?;
         }
         if let Some(Snapshot { id, revision, .. }) = &self.final_snapshot {
             writeln!(f, "Snapshot:  {id} (revision {revision})")?;
@@ -275,6 +280,7 @@ impl fmt::Display for Status {
             "healthy" if is_outdated => writeln!(f, "\nNext: control-plane roll"),
             // A new service account issuer is activated in phases, which `up` advances.
             "healthy" if self.features.is_issuer_pending() => writeln!(f, "\nNext: control-plane up"),
+            "healthy" | "rolling" if let Some(rotation) = rotation => writeln!(f, "\nNext: {}", rotation.next_command),
             _ => Ok(()),
         }
     }

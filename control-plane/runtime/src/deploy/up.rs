@@ -28,6 +28,7 @@ mod staging;
 pub use access::write_kubeconfigs;
 pub use addon_checks::{addon_deletions, check_addon_credentials, validate_addons};
 pub use desired::{Options, Request};
+pub(crate) use issuer::publish as publish_issuer_keys;
 pub use origin::delete_source_nodes;
 pub use preview::{detailed as preview, next_steps, worker_steps};
 pub use ready::{has_mixed_versions, wait_for_api, wait_for_workers};

@@ -3,6 +3,7 @@
 //!
 //! Each component has a submodule. [`Controller::services`] and [`Controller::files`] combine them.
 
+pub(crate) mod admin_ca;
 mod api_server;
 mod authenticator;
 mod aws;
@@ -24,7 +25,7 @@ pub use crate::node::tree::CONFIG_DIR;
 pub use aws::AwsResources;
 pub(crate) use aws::SERVING_FILE;
 pub use route_target::RouteTarget;
-pub use secrets::{SecretReadError, SharedSecrets, add_pool_key, secret};
+pub use secrets::{SecretReadError, SharedSecrets, add_pool_key, secret, set_parameter_path};
 
 use crate::cluster::Cluster;
 use crate::cluster::machine::Machine;
@@ -118,7 +119,7 @@ impl Controller {
 
     /// The services that `control-plane` itself provides on this machine.
     fn daemons(&self) -> impl Iterator<Item = Service> {
-        let optional = [self.drain(), self.route_failover(), self.host_dns(), self.etcd_metrics()];
+        let optional = [self.drain(), self.route_failover(), self.host_dns(), self.etcd_metrics(), self.admin_ca()];
         [self.watchdog(), self.node_controller(), self.dns()].into_iter().chain(optional.into_iter().flatten())
     }
 

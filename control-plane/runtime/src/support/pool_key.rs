@@ -7,7 +7,7 @@ use control_plane_services::PoolKey;
 use e2d_pki::cluster::secrets::{self, GOSSIP_KEY, SecretsError};
 use e2d_pki::secret_store::SecretStore;
 
-pub const NAME: &str = "services/gossip.key";
+pub const NAME: &str = secrets::POOL_KEY;
 
 /// Stores the default key unless there is an entry. Returns whether it did.
 pub async fn create(store: &dyn SecretStore) -> Result<bool, SecretsError> {
@@ -18,21 +18,26 @@ pub async fn create(store: &dyn SecretStore) -> Result<bool, SecretsError> {
     Ok(store.create(NAME, PoolKey::derive(&String::from_utf8_lossy(&parent)).as_bytes(), true).await?)
 }
 
-/// Like [`secrets::copy`], and also copies the pool key if the source has one.
+/// Like [`secrets::copy`], and also copies the optional secrets that the source has. The pool key is copied last.
 pub async fn copy_with_secrets(
     from: &dyn SecretStore,
     to: &dyn SecretStore,
     replace: bool,
 ) -> Result<Vec<(String, bool)>, SecretsError> {
-    let current = to.read(NAME).await?;
-    let changed = from.read(NAME).await?.filter(|key| Some(key) != current.as_ref());
-    if changed.is_some() && current.is_some() && !replace {
-        return Err(SecretsError::Differs(NAME.into()));
+    let mut changes = Vec::new();
+    for (name, is_private) in secrets::optional_names() {
+        let current = to.read(&name).await?;
+        let Some(value) = from.read(&name).await?.filter(|value| Some(value) != current.as_ref()) else { continue };
+        if current.is_some() && !replace {
+            return Err(SecretsError::Differs(name));
+        }
+        changes.push((name, value, is_private, current.is_none()));
     }
+
     let mut copied = secrets::copy(from, to, replace).await?;
-    if let Some(key) = changed {
-        to.replace(NAME, &key, true).await?;
-        copied.push((NAME.into(), current.is_none()));
+    for (name, value, is_private, is_new) in changes {
+        to.replace(&name, &value, is_private).await?;
+        copied.push((name, is_new));
     }
     Ok(copied)
 }

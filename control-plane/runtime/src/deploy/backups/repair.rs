@@ -9,7 +9,7 @@ use crate::code::Code;
 use crate::deploy::deployed::Target;
 use crate::deploy::maintenance::{Clients, World};
 use crate::deploy::operation::Lock;
-use crate::deploy::{addon_pods, addon_record};
+use crate::deploy::{addon_pods, addon_record, rotation};
 use crate::support::progress::{self, Progress};
 use anyhow::{Result, bail};
 use control_plane_aws::{AwsError, ErrorKind};
@@ -59,6 +59,11 @@ impl Repair<'_> {
         let mut progress = Progress::start();
         let mut next = NextSteps::default();
 
+        // The restored data may predate a rotation or a revocation. The step is repeated below, where a failure counts.
+        if let Err(error) = Box::pin(rotation::remove_remnants(self.clients)).await {
+            output::note(&format!("the check for old CAs and tokens has to wait for the machines: {error:#}"));
+        }
+
         // The restored add-ons may name the addresses, roles and security groups of an earlier stack, with which the
         // machines would not become ready. A failure may be that of an admission webhook that has no Pod yet.
         let recorded = addon_record::read(&deployed.target).await;
@@ -81,6 +86,10 @@ impl Repair<'_> {
         match Box::pin(self.move_volumes()).await {
             Ok(steps) => next.required.extend(steps),
             Err(error) => next.required.push(format!("Fix what keeps the EBS volumes from being checked: {error:#}")),
+        }
+
+        if let Err(error) = Box::pin(rotation::remove_remnants(self.clients)).await {
+            next.required.push(format!("Fix what keeps old CAs and tokens from being removed: {error:#}"));
         }
 
         match recorded {

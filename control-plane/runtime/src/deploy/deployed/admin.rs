@@ -4,11 +4,12 @@ use crate::code::Code;
 use crate::deploy::kubeconfig::{CA_BUNDLE, SERVER_NAME};
 use crate::node::controller::SharedSecrets;
 use crate::support::kube_client;
-use anyhow::{Context as _, Result};
+use anyhow::{Context as _, Result, ensure};
+use base64ct::{Base64, Encoding as _};
 use control_plane_stack::Outputs;
 use e2d_pki::cluster::{ClusterCa, MASTERS_GROUP};
 use e2d_pki::kubeconfig::{CaBundle, Credential, Kubeconfig};
-use e2d_pki::{Attribute, KeyType, Leaf, Name, Usage};
+use e2d_pki::{Attribute, Ca, KeyType, Leaf, Name, Usage};
 use e2d_support::error::sources;
 use e2d_terminal::exit::Exit;
 use jiff::{SignedDuration, Timestamp};
@@ -21,6 +22,7 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 
 const USER: &str = "control-plane-operator";
+const PROBE_USER: &str = "control-plane-probe";
 /// Long enough for the slowest roll. The key never leaves this process.
 const CERTIFICATE_LIFETIME: SignedDuration = SignedDuration::from_hours(24);
 const PROBE_TIMEOUT: Duration = Duration::from_secs(3);
@@ -151,6 +153,29 @@ impl Admin {
         match readiness(Client::try_from(config).map_err(Into::into)).await {
             Err(failure) if failure.contact != Contact::Responded => Err(failure.reason),
             _ => Ok(()),
+        }
+    }
+
+    /// Returns whether a controller's API server authenticates a certificate from `ca`. That of the test has no group,
+    /// and so no permission.
+    pub(crate) async fn accepts(&self, controller: IpAddr, ca: &Ca) -> Result<bool> {
+        // This also finds out whether the controller is reached by its private or its public address.
+        if let Err(failure) = self.check(controller).await {
+            ensure!(failure.contact == Contact::Responded, failure.reason);
+        }
+
+        let leaf = Leaf::new("probe", Name::new(PROBE_USER), Usage::Client).with_key_type(KeyType::EcdsaP256);
+        let (certificate, key) = ca.issue_in_memory(&Leaf { life: CERTIFICATE_LIFETIME, ..leaf }, Timestamp::now())?;
+        let mut probe = self.clone();
+        probe.config.auth_info.client_certificate_data = Some(Base64::encode_string(certificate.as_bytes()));
+        probe.config.auth_info.client_key_data = Some(Base64::encode_string(key.as_bytes()).into());
+
+        // Unlike the health endpoints, this one allows no anonymous request.
+        match probe.client_at(controller)?.apiserver_version().await {
+            Ok(_) => Ok(true),
+            Err(kube::Error::Api(status)) if status.code == 403 => Ok(true),
+            Err(kube::Error::Api(status)) if status.code == 401 => Ok(false),
+            Err(error) => Err(error.into()),
         }
     }
 

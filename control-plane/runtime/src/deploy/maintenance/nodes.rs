@@ -3,6 +3,7 @@
 use super::world;
 use crate::code::Code;
 use crate::node::boot::plan::CONTROLLER_LABEL;
+use crate::node::controller::kubelet::SECRETS_LABEL;
 use crate::support::pods;
 use crate::support::progress::Progress;
 use k8s_openapi::api::core::v1::{Node, Taint};
@@ -30,6 +31,8 @@ fn summarize(node: Node) -> world::Node {
         (node.labels().contains_key(CONTROLLER_LABEL), node.annotations().contains_key(DRAINED));
     let is_excluded = is_excluded(&node);
     let has_exclusion_label = node.labels().contains_key(EXCLUSION_LABEL);
+    let created_at = node.creation_timestamp().map(|time| time.0);
+    let secrets_digest = node.labels().get(SECRETS_LABEL).cloned();
     let (spec, status) = (node.spec.unwrap_or_default(), node.status.unwrap_or_default());
     let provider = spec.provider_id.as_deref().and_then(|id| id.strip_prefix("aws://"));
     world::Node {
@@ -46,6 +49,8 @@ fn summarize(node: Node) -> world::Node {
         is_tainted: spec.taints.iter().flatten().any(|taint| taint.key == OUTDATED_TAINT),
         is_excluded,
         has_exclusion_label,
+        created_at,
+        secrets_digest,
     }
 }
 

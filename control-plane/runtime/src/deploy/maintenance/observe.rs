@@ -7,6 +7,7 @@ use super::{health, node_groups, nodes};
 use crate::code::Code;
 use crate::deploy::deployed::{Admin, Deployed};
 use crate::deploy::service_balancers::{self, ServiceTargets};
+use crate::node::controller::SharedSecrets;
 use anyhow::{Context as _, Result};
 use control_plane_aws::{Interface, Launch, Partial};
 use futures_util::future::try_join_all;
@@ -25,6 +26,8 @@ const LOOKUP_BATCH_SIZE: usize = 200;
 pub struct Clients {
     pub(crate) deployed: Deployed,
     pub admin: Admin,
+    /// The secrets as they were when the clients' certificates were issued.
+    pub secrets: SharedSecrets,
     pub(super) e2d: E2d,
     /// Read once, because the template is large and changes only under the lock.
     pub(super) node_groups: Mutex<Vec<NodeGroup>>,
@@ -44,6 +47,7 @@ impl Clients {
             e2d: E2d::new(&deployed.outputs, &secrets)?,
             ignores_api_targets: AtomicBool::new(false),
             node_groups,
+            secrets,
         })
     }
 

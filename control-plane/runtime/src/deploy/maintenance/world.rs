@@ -6,6 +6,7 @@ use crate::deploy::operation::Snapshot;
 use crate::deploy::service_balancers::ServiceTargets;
 use control_plane_aws::{Group, GroupInstance, Interface, Launch};
 use control_plane_stack::MaxSurge;
+use jiff::Timestamp;
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -132,6 +133,9 @@ pub struct Node {
     pub(crate) is_excluded: bool,
     /// Whether anyone has.
     pub(crate) has_exclusion_label: bool,
+    pub(crate) created_at: Option<Timestamp>,
+    /// Identifies the secrets that a controller has booted with. Earlier releases don't report it.
+    pub(crate) secrets_digest: Option<String>,
 }
 
 /// A reason to wait or to stop.

@@ -1,5 +1,6 @@
 //! The progress that a rerun needs and cannot observe.
 
+use crate::deploy::rotation::Rotation;
 use control_plane_aws::{Group, Size};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -11,6 +12,8 @@ pub struct Record {
     pub(crate) started: bool,
     pub pause: Option<Pause>,
     pub roll: Option<Roll>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rotation: Option<Rotation>,
 }
 
 /// A pause, from its first step until the end of `resume`.
@@ -140,12 +143,13 @@ impl Record {
         self.roll.as_ref()?.current.as_ref()
     }
 
-    /// Forgets a deleted stack. Node groups outside the stack outlive it, so their sizes are kept for `resume`.
+    /// Forgets a deleted stack. Node groups outside the stack outlive it, so their sizes are kept for `resume`. So
+    /// do the secrets, and with them a rotation.
     pub(crate) fn reset(&mut self) {
         let Pause { mut agents, node_groups, .. } = self.pause.take().unwrap_or_default();
         agents.retain(|group, _| !node_groups.contains(group));
         let pause = (!agents.is_empty()).then(|| Pause { phase: Phase::Paused, agents, ..Pause::default() });
-        *self = Self { pause, ..Self::default() };
+        *self = Self { pause, rotation: self.rotation.take(), ..Self::default() };
     }
 }
 
@@ -168,7 +172,7 @@ mod tests {
     #[test]
     fn a_pause_ends_when_all_groups_are_scaled_up_or_the_stack_is_deleted() {
         let pause = Pause { phase: Phase::Paused, agents: [("web".into(), Size::ZERO)].into(), ..Pause::default() };
-        let mut record = Record { started: true, pause: Some(pause.clone()), roll: None };
+        let mut record = Record { started: true, pause: Some(pause.clone()), ..Record::default() };
         assert_eq!(activity(&record, [1, 0, 0]), Activity::Paused);
         assert_eq!(activity(&record, [1, 1, 1]), Activity::Running);
         record.reset();
@@ -179,7 +183,7 @@ mod tests {
     fn the_sizes_of_node_groups_are_forgotten_with_their_stack() {
         let (agents, node_groups) = ([("web".into(), Size::ZERO)].into(), ["web".into()].into());
         let pause = Pause { agents, node_groups, ..Pause::default() };
-        let mut record = Record { started: true, pause: Some(pause), roll: None };
+        let mut record = Record { started: true, pause: Some(pause), ..Record::default() };
         record.reset();
         assert_eq!(record, Record::default());
     }

@@ -25,6 +25,7 @@ pub(super) const FILES: &[(&str, &str)] = &[
     unit!("e2d-renew.timer"),
     unit!("e2d.service"),
     unit!("kube-.service.d/hardening.conf"),
+    unit!("kube-admin-ca.service"),
     unit!("kube-apiserver.service.d/log-rotation.conf"),
     unit!("kube-apiserver.service"),
     unit!("kube-controller-dns.service"),

@@ -14,8 +14,7 @@ use crate::deploy::operation::{Lock, Record};
 use crate::deploy::poll::Poll;
 use crate::deploy::{outputs, releases};
 use crate::error::Reported;
-use crate::support::pool_key;
-use crate::support::progress;
+use crate::support::{admin_ca, pool_key, progress};
 use anyhow::{Context as _, Result};
 use camino::Utf8PathBuf;
 use control_plane_stack::restore_node_group_limits;
@@ -131,6 +130,9 @@ async fn set_min_sizes(target: &Target, sizes: &MinSizes) -> Result<()> {
 async fn create_secrets(target: &Target) -> Result<()> {
     let key_type = target.cluster.key_type.into();
     let owner = ClusterIdentity { cluster: &target.name, environment: &target.names.environment, key_type };
+
+    // The admin CA comes first, because this action is repeated only while one of the other secrets is missing.
+    admin_ca::create(&target.secret_store(), owner, Timestamp::now()).await?;
     secrets::create_missing(&target.secret_store(), owner, Timestamp::now()).await?;
     Ok(())
 }

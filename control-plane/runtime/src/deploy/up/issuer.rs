@@ -54,7 +54,7 @@ pub(super) async fn deploy(request: &Request) -> Result<()> {
     request.stack(Layer::Issuer).deploy(&cluster.issuer_template(names, account).to_json()).await
 }
 
-pub(super) async fn publish(target: &Target, host: &str) -> Result<()> {
+pub(crate) async fn publish(target: &Target, host: &str) -> Result<()> {
     let keys =
         public_keys(target).await?.ok_or_else(|| Code::SecretNotFound.error(format!("{PUBLIC_KEYS} not found")))?;
     for (key, document) in documents(host, &keys)? {

@@ -281,9 +281,10 @@ async fn read_secret_store(target: &Target, observed: &mut Observed) -> Result<(
             observed.missing_secrets.push(name);
         }
     }
-    let parameter = format!("{path}/{}", pool_key::NAME);
-    observed.has_pool_key = stored.contains_key(&parameter);
-    observed.has_foreign_key |= keys.get(&parameter).is_some_and(|key| *key != alias);
+    for (name, is_private) in secrets::optional_names() {
+        observed.has_foreign_key |= is_private && keys.get(&format!("{path}/{name}")).is_some_and(|key| *key != alias);
+    }
+    observed.has_pool_key = stored.contains_key(&format!("{path}/{}", pool_key::NAME));
     if observed.state(Layer::Key).is_deployed() {
         let state = target.aws.kms_key_state(&alias).await?.unwrap_or_else(|| "missing".into());
         observed.key_problem = (state != "Enabled").then(|| format!("KMS key {alias} is {state}"));

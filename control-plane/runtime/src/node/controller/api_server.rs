@@ -77,7 +77,7 @@ impl Controller {
             .set("audit-policy-file", self.path(AUDIT_POLICY))
             .set("authentication-config", self.path(AUTHENTICATION))
             .set("authorization-mode", "Node,RBAC")
-            .set("client-ca-file", self.ca_path(ClusterCa::Kubernetes))
+            .set("client-ca-file", self.client_ca_path())
             .set("enable-admission-plugins", "NodeRestriction")
             // Webhooks must be reachable before kube-proxy runs on a new controller.
             .set("enable-aggregator-routing", true)

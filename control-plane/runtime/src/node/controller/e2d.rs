@@ -1,14 +1,16 @@
 //! Configuration of e2d, which runs the controller's etcd member.
 
-use super::Controller;
+use super::{CONFIG_DIR, Controller};
 use crate::cluster::components::metrics;
 use crate::node::service::{Ready, Service};
+use crate::node::tree::{File, Private};
 use e2d_pki::cluster::secrets::GOSSIP_KEY;
 use e2d_pki::cluster::{ClusterCa, Component};
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 
 const METRICS_PORT: u16 = 7982;
+const SECONDARY_GOSSIP_KEY: &str = "etcd/gossip-secondary.key";
 
 impl Controller {
     /// Describes the e2d service, which runs this controller's etcd member and is configured through its environment.
@@ -31,6 +33,13 @@ impl Controller {
             ("E2D_PEER_KEY", file("etcd/pki/peer.key")),
         ]);
 
+        let mut configuration = self.ca_files(&[ClusterCa::Etcd]);
+        if let Some(text) = self.secrets.secondary_gossip_key() {
+            let path = format!("{CONFIG_DIR}/{SECONDARY_GOSSIP_KEY}").into();
+            configuration.push(File { path, text, private: Private::To(Component::E2d) });
+            environment.insert("E2D_GOSSIP_KEY_FILE", [GOSSIP_KEY, SECONDARY_GOSSIP_KEY].map(file).join(","));
+        }
+
         environment.extend(self.e2d_on_aws());
         if let Some(backups) = &self.backups {
             environment.insert("E2D_SNAPSHOT_URL", backups.clone());
@@ -46,7 +55,7 @@ impl Controller {
             program: Component::E2d,
             arguments: vec!["run".into()],
             environment: environment.chain(self.cluster.components.e2d_environment()).collect(),
-            configuration: self.ca_files(&[ClusterCa::Etcd]),
+            configuration,
             ready: Ready::Http { port: METRICS_PORT, path: "/readyz" },
         }
     }

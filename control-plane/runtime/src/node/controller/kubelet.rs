@@ -30,6 +30,9 @@ pub struct Taint {
     pub effect: String,
 }
 
+/// Has the digest of the secrets that a controller's components run with, by which a rotation checks each roll.
+pub(crate) const SECRETS_LABEL: &str = "control-plane.e2d/secrets";
+
 /// The kind of machine that a kubelet runs on.
 pub(crate) enum Role {
     Controller,
@@ -63,8 +66,10 @@ impl Controller {
         kubelet.service(self.ca_files(&[ClusterCa::Kubernetes]), self.kubeconfig(&machine.node, "pki/kubelet"))
     }
 
+    /// Returns the labels that boot sets once all components are ready.
     pub(crate) fn labels(&self) -> impl Iterator<Item = (String, String)> {
-        labels(&self.machine)
+        let secrets = self.followed_store().map(|_| (SECRETS_LABEL.to_owned(), self.secrets.digest()));
+        labels(&self.machine).chain(secrets)
     }
 }
 

@@ -5,8 +5,12 @@ use crate::code::Code;
 use crate::node::controller::controller_manager::KEYS;
 use crate::node::tree::{File, Private};
 use crate::support::pool_key;
+use aws_lc_rs::digest::{Context, SHA256};
+use control_plane_aws::{AwsError, ErrorKind};
 use control_plane_services::{KeyError, PoolKey};
-use e2d_pki::cluster::secrets::{ENCRYPTION_KEYS, GOSSIP_KEY, names, parse_encryption_keys};
+use e2d_pki::cluster::secrets::{
+    ACCEPTED_GOSSIP_KEYS, ADMIN_CA_FILES, ENCRYPTION_KEYS, GOSSIP_KEY, names, optional_names, parse_encryption_keys,
+};
 use e2d_pki::cluster::{ClusterCa, Component, SERVICE_ACCOUNT_KEY_FILES};
 use e2d_pki::secret_store::{SecretStore, SecretStoreError};
 use e2d_pki::{Ca, CaError};
@@ -16,7 +20,11 @@ use zeroize::Zeroizing;
 
 /// The cluster's CAs and shared keys from the secret store, by name.
 #[derive(Clone, Default)]
-pub struct SharedSecrets(BTreeMap<String, Zeroizing<String>>);
+pub struct SharedSecrets {
+    values: BTreeMap<String, Zeroizing<String>>,
+    /// The Parameter Store path that a controller has read them from.
+    pub(super) parameter_path: Option<String>,
+}
 
 /// Why the cluster's secrets could not be read.
 #[derive(Debug, thiserror::Error)]
@@ -49,20 +57,26 @@ impl SecretReadError {
 }
 
 impl SharedSecrets {
-    /// Reads all required secrets, and validates the encryption keys.
+    /// Reads the secrets, except for the service pool's key, and validates the encryption keys.
     pub async fn read(store: &dyn SecretStore) -> Result<Self, SecretReadError> {
         let mut shared = Self::default();
         for (name, _) in names() {
             let value = store.read(&name).await?.ok_or_else(|| SecretReadError::NoSecret(name.clone()))?;
-            shared.0.insert(name, Zeroizing::new(String::from_utf8_lossy(&value).into_owned()));
+            shared.set(&name, &String::from_utf8_lossy(&value));
         }
+        for (name, _) in optional_secrets() {
+            if let Some(value) = read_optional(store, &name).await? {
+                shared.set(&name, &String::from_utf8_lossy(&value));
+            }
+        }
+
         parse_encryption_keys(&shared.get(ENCRYPTION_KEYS)).map_err(SecretReadError::EncryptionKey)?;
         Ok(shared)
     }
 
     /// Returns the service pool's key: the stored one, or else the default.
     pub(crate) fn pool_key(&self) -> Zeroizing<String> {
-        self.0.get(pool_key::NAME).cloned().unwrap_or_else(|| PoolKey::derive(&self.get(GOSSIP_KEY)))
+        self.values.get(pool_key::NAME).cloned().unwrap_or_else(|| PoolKey::derive(&self.get(GOSSIP_KEY)))
     }
 
     /// Loads one of the cluster's CAs with its private key.
@@ -71,9 +85,64 @@ impl SharedSecrets {
         Ca::from_pem(certificate.as_bytes(), key.as_bytes())
     }
 
-    pub(crate) fn get(&self, name: &str) -> Zeroizing<String> {
-        self.0.get(name).cloned().unwrap_or_default()
+    /// Loads the admin CA. Returns `None` if the cluster has none, or if a rotation has only begun to introduce it.
+    pub(crate) fn admin_ca(&self) -> Option<Result<Ca, CaError>> {
+        let [bundle, key] = ADMIN_CA_FILES;
+        let key = self.values.get(key)?;
+        Some(Ca::from_pem(self.get(bundle).as_bytes(), key.as_bytes()))
     }
+
+    /// Returns the gossip key that e2d accepts but does not encrypt with. There is one only during a rotation.
+    pub(crate) fn secondary_gossip_key(&self) -> Option<Zeroizing<String>> {
+        let primary = self.gossip_key();
+        let accepted = self.get(ACCEPTED_GOSSIP_KEYS);
+        accepted.split_whitespace().find(|key| *key != *primary).map(|key| Zeroizing::new(key.to_owned()))
+    }
+
+    /// Returns the gossip key that encrypts, as one word. e2d ignores the whitespace in a key file.
+    pub(crate) fn gossip_key(&self) -> Zeroizing<String> {
+        Zeroizing::new(self.get(GOSSIP_KEY).split_whitespace().collect())
+    }
+
+    /// Identifies the secrets that a controller reads only when it boots, which are all but the admin CA. Each has a
+    /// random key or is public, so the digest reveals nothing.
+    pub(crate) fn digest(&self) -> String {
+        let required = names().map(|(name, _)| self.get(&name));
+
+        let mut context = Context::new(&SHA256);
+        for value in required.chain([self.get(ACCEPTED_GOSSIP_KEYS), self.pool_key()]) {
+            context.update(value.as_bytes());
+            context.update(&[0]);
+        }
+        hex::encode(&context.finish().as_ref()[..8])
+    }
+
+    /// Returns a secret, or an empty string if there is none.
+    pub(crate) fn get(&self, name: &str) -> Zeroizing<String> {
+        self.values.get(name).cloned().unwrap_or_default()
+    }
+
+    pub(crate) fn set(&mut self, name: &str, value: &str) {
+        self.values.insert(name.into(), Zeroizing::new(value.into()));
+    }
+}
+
+/// Returns the optional secrets without the service pool's key, which has rules of its own.
+fn optional_secrets() -> impl Iterator<Item = (String, bool)> {
+    optional_names().filter(|(name, _)| name != pool_key::NAME)
+}
+
+/// An IAM policy that lists the required secrets by name denies all others, whether or not they exist.
+async fn read_optional(store: &dyn SecretStore, name: &str) -> Result<Option<Zeroizing<Vec<u8>>>, SecretStoreError> {
+    let is_denied = |error: &SecretStoreError| {
+        error.source.downcast_ref::<AwsError>().is_some_and(|cause| cause.kind == ErrorKind::Denied)
+    };
+    store.read(name).await.or_else(|error| if is_denied(&error) { Ok(None) } else { Err(error) })
+}
+
+/// Records that `secrets` come from this path in Parameter Store, where the controller then follows the admin CA.
+pub fn set_parameter_path(secrets: &mut SharedSecrets, path: &str) {
+    secrets.parameter_path = Some(path.into());
 }
 
 /// Returns the secret `name`, or an empty string if there is none.
@@ -92,20 +161,20 @@ pub async fn add_pool_key(
 ) -> Result<(), SecretReadError> {
     let isolated = || PoolKey::derive(&Zeroizing::new(["isolated:", &secrets.get(GOSSIP_KEY)].concat()));
     let fallback = installed.unwrap_or_else(isolated);
-    secrets.0.insert(pool_key::NAME.into(), fallback);
+    secrets.set(pool_key::NAME, &fallback);
     let Some(key) = store.read(pool_key::NAME).await? else {
-        secrets.0.remove(pool_key::NAME);
+        secrets.values.remove(pool_key::NAME);
         return Ok(());
     };
     PoolKey::parse(&key)?;
-    secrets.0.insert(pool_key::NAME.into(), Zeroizing::new(String::from_utf8_lossy(&key).into_owned()));
+    secrets.set(pool_key::NAME, &String::from_utf8_lossy(&key));
     Ok(())
 }
 
 /// Shows only the number of secrets.
 impl fmt::Debug for SharedSecrets {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} secrets", self.0.len())
+        write!(f, "{} secrets", self.values.len())
     }
 }
 
@@ -118,7 +187,8 @@ impl Controller {
         let file = |name: &str, text, private| File { path: format!("{CONFIG_DIR}/{name}").into(), text, private };
         // The files keep their names from the secret store, so the store can be repopulated from any controller's
         // configuration directory.
-        let own = names().map(|(name, is_private)| {
+        let optional = optional_secrets().filter(|(name, _)| shared.values.contains_key(name));
+        let own = names().chain(optional).map(|(name, is_private)| {
             let private = match is_private {
                 true if name == SERVICE_ACCOUNT_KEY_FILES[0] => Private::To(Component::ApiServer),
                 true if name == GOSSIP_KEY => Private::To(Component::E2d),
@@ -128,6 +198,8 @@ impl Controller {
             file(&name, shared.get(&name), private)
         });
         let mut files: Vec<File> = own.collect();
+        files.extend(self.client_ca_file());
+
         let [ca_key, service_account] = KEYS;
         let to_manager = Private::To(Component::ControllerManager);
         files.push(file(ca_key, shared.get(&format!("{}.key", ClusterCa::Kubernetes.stem())), to_manager));

@@ -2,7 +2,7 @@
 
 use anyhow::Result;
 use e2d_tests_cloud::Call;
-use e2d_tests_stack::{Account, Run};
+use e2d_tests_stack::{Account, Run, iam};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
@@ -96,13 +96,6 @@ pub(super) fn versions(account: &Account) -> Result<String> {
 
 /// Checks that the documented operator policy allows every request so far, and ends the test.
 pub(super) fn finish(account: Account) -> Result<()> {
-    let policy: Value = serde_json::from_str(include_str!("../../../../../docs/reference/operator-policy.json"))?;
-    let patterns = policy["Statement"].as_array().unwrap().iter().flat_map(|one| one["Action"].as_array().unwrap());
-    let patterns: Vec<&str> = patterns.filter_map(Value::as_str).collect();
-    for Call { action, .. } in account.cloud.calls() {
-        let allows =
-            |pattern: &&str| pattern.strip_suffix('*').map_or(action == *pattern, |start| action.starts_with(start));
-        assert!(patterns.iter().any(allows), "operator-policy.json lacks {action}");
-    }
+    iam::ensure_operator_may(&account.cloud.calls())?;
     account.finish()
 }

@@ -19,7 +19,7 @@ pub(in crate::deploy::maintenance) fn next(world: &World, record: &Record, appli
     }
 
     // Resuming replaces every instance, which completes a roll.
-    let record_with = |pause| Record { started: true, pause: Some(pause), roll: None };
+    let record_with = |pause| Record { started: true, pause: Some(pause), roll: None, ..record.clone() };
     let save = |pause| Ok(Step::Save(record_with(pause)));
 
     // Start from the beginning if no pause is recorded, or if the cluster was scaled or resumed since.
