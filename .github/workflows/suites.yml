@@ -45,6 +45,7 @@ jobs:
           - serving
           - access
           - scale
+          - rotation
           - services
           - addons
           - verify

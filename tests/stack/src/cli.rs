@@ -81,7 +81,7 @@ impl Account {
     }
 
     /// Sends SIGKILL to a command at `point`, unless it exits first.
-    fn kill_at(&self, arguments: &[&str], point: KillPoint<'_>) -> Result<Run> {
+    pub fn kill_at(&self, arguments: &[&str], point: KillPoint<'_>) -> Result<Run> {
         let hold = match point {
             KillPoint::Request(action) => Hold::Action(action.into()),
             KillPoint::Object(key) => Hold::Resource(key.into()),

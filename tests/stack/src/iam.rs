@@ -88,3 +88,18 @@ pub fn denied_calls(resources: &[Resource], calls: &[Call]) -> Result<Vec<String
     let results = requests.iter().zip(simulate(&requests)?);
     Ok(results.filter(|(_, is_allowed)| !is_allowed).map(|(request, _)| request.describe()).collect())
 }
+
+/// Fails if the documented operator policy lacks the action of one of these calls.
+pub fn ensure_operator_may<'a>(calls: impl IntoIterator<Item = &'a Call>) -> Result<()> {
+    let policy: Value = serde_json::from_str(include_str!("../../../docs/reference/operator-policy.json"))?;
+    let statements = policy["Statement"].as_array().context("the policy has no statements")?;
+    let actions = statements.iter().filter_map(|statement| statement["Action"].as_array()).flatten();
+    let patterns: Vec<&str> = actions.filter_map(Value::as_str).collect();
+
+    for Call { action, .. } in calls {
+        let allows =
+            |pattern: &&str| pattern.strip_suffix('*').map_or(action == pattern, |start| action.starts_with(start));
+        ensure!(patterns.iter().any(allows), "operator-policy.json lacks {action}");
+    }
+    Ok(())
+}

@@ -154,6 +154,11 @@ pub(super) const BENCHMARKS: &[Benchmark] = &[
         "a_new_account_serves_traffic_through_an_upgrade",
     ),
     tests(
+        "rotation",
+        "the time of a revocation, and write gaps during a rotation of every key",
+        "admins_are_revoked_and_all_keys_rotated_without_a_failed_request",
+    ),
+    tests(
         "second-up",
         "an `up` without changes, with ten node groups",
         "up_keeps_the_autoscalers_sizes_in_ten_node_groups",

@@ -4,7 +4,7 @@
 
 use super::table::{KERNEL, PLATFORMS, Suite};
 
-const AWS: &[&str] = &["serving", "access", "scale", "services", "addons", "verify", "recovery", KERNEL];
+const AWS: &[&str] = &["serving", "access", "scale", "services", "rotation", "addons", "verify", "recovery", KERNEL];
 const GATE_ONLY: &[&str] = &[];
 
 /// The longest matching path decides, and a file that matches none belongs to all suites. `a/b` also matches `a/b.rs`.
@@ -53,8 +53,9 @@ const AREAS: &[(&str, &[&str])] = &[
     ("tests/stack/tests/netns/lifecycle/slow/kernel", &[KERNEL]),
     ("tests/stack/tests/netns/lifecycle/slow/procedures", GATE_ONLY),
     ("tests/stack/tests/netns/lifecycle/slow/region_loss", GATE_ONLY),
+    ("tests/stack/tests/netns/lifecycle/slow/rotation", &["rotation"]),
     ("tests/stack/tests/netns/lifecycle/slow/scale", &["scale"]),
-    ("tests/stack/tests/netns/lifecycle/slow/serving", &["serving", "access", "services"]),
+    ("tests/stack/tests/netns/lifecycle/slow/serving", &["serving", "access", "services", "rotation"]),
     ("tests/stack/tests/netns/lifecycle/slow/stock", &["addons", "verify", "recovery"]),
     ("tests/stack/tests/netns/lifecycle/slow/stock/recovery", &["recovery"]),
     ("tests/stack/tests/netns/provision", GATE_ONLY),

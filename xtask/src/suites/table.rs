@@ -50,7 +50,7 @@ const GATE: [&str; 12] = [
 /// Tests in a module of this name are in no suite, and `cargo xtask bench` runs them.
 const BENCHMARKS: &str = "::benchmarks::";
 
-const SUITES: [Suite; 22] = [
+const SUITES: [Suite; 23] = [
     Suite { name: PLATFORMS, selectors: &[module("e2d-tests-cli::netns", "compatibility::slow")] },
     Suite { name: KERNEL, selectors: &[module(STACK, "lifecycle::slow::kernel")] },
     Suite { name: "recovery", selectors: &[module(STACK, "lifecycle::slow::stock::recovery")] },
@@ -63,6 +63,10 @@ const SUITES: [Suite; 22] = [
     },
     Suite { name: "addons", selectors: &[module(STACK, "lifecycle::slow::stock")] },
     Suite { name: "services", selectors: &[module(STACK, "lifecycle::slow::serving::services")] },
+    Suite {
+        name: "rotation",
+        selectors: &[module(STACK, "lifecycle::slow::rotation"), module(STACK, "lifecycle::slow::serving::rotation")],
+    },
     Suite { name: "scale", selectors: &[module(STACK, "lifecycle::slow::scale")] },
     Suite {
         name: "access",

@@ -9,8 +9,8 @@ use crate::workspace::Workspace;
 use camino::Utf8Path;
 use tempfile::TempDir;
 
-const AWS: &str = "serving access scale services addons verify recovery kernel";
-const OUTSIDE_THE_GATE: &str = "kube serving access scale services addons verify recovery kernel platforms";
+const AWS: &str = "serving access scale rotation services addons verify recovery kernel";
+const OUTSIDE_THE_GATE: &str = "kube serving access scale rotation services addons verify recovery kernel platforms";
 
 const MESSAGE: &str = "e2d/runtime/src/codes.toml";
 const TEMPLATE: &str = "control-plane/stack/src/template.rs";

@@ -4,6 +4,7 @@ mod emptied_bucket;
 mod kernel;
 mod procedures;
 mod region_loss;
+mod rotation;
 mod scale;
 mod serving;
 mod stock;

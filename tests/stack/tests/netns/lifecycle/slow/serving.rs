@@ -2,6 +2,7 @@
 
 mod api_load_balancer;
 mod company;
+mod rotation;
 mod services;
 mod tutorial;
 
