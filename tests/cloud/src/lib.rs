@@ -6,6 +6,7 @@
 
 mod access;
 mod api;
+mod autoscaler;
 mod autoscaling;
 mod call;
 mod cloud;
@@ -39,6 +40,7 @@ mod state;
 mod vpc;
 mod xml;
 
+pub use autoscaler::Autoscaler;
 pub use call::{Call, Hold};
 pub use cloud::{Cloud, LAUNCH_HOOK, TERMINATION_HOOK};
 pub use cluster::{Cluster, FLAGS, GROUP, e2d_command, e2d_image, idle_image};

@@ -98,13 +98,14 @@ impl fmt::Display for Action {
 }
 
 impl Action {
-    /// Returns whether the action has already been applied for the same machine. Each replacement resizes a group in
-    /// the same way, so what came before the last termination does not count.
+    /// Returns whether the action has already been applied for the same machine. Each replacement resizes and
+    /// protects a group in the same way, so what came before the last termination does not count.
     pub(super) fn repeats(&self, applied: &[Self]) -> bool {
         let last_termination = applied.iter().rposition(|action| matches!(action, Self::Terminate(_)));
         let is_resize = matches!(self, Self::Resize { .. } | Self::SetCapacity { .. } | Self::CancelLaunches { .. });
+        let is_protection = matches!(self, Self::Protect { .. } | Self::Unprotect { .. });
 
-        let start = last_termination.filter(|_| is_resize).unwrap_or_default();
+        let start = last_termination.filter(|_| is_resize || is_protection).unwrap_or_default();
         applied[start..].contains(self)
     }
 

@@ -1,6 +1,7 @@
 //! Runs the roll, pause and resume planners against a model cluster.
 
 mod api_targets;
+mod autoscaler;
 mod batches;
 mod model;
 mod workers;

@@ -78,7 +78,13 @@ pub struct Surge {
     pub(crate) volume_zones: BTreeSet<String>,
     /// Whether no worker was launched in the right zone, so that the extra ones are only being removed.
     pub(crate) is_abandoned: bool,
-    /// Set if the group grows by several workers. Only the sizes and `volume_zones` then apply.
+    /// The workers that had scale-in protection before the surge, and keep it afterwards.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) protected_before: BTreeSet<String>,
+    /// Whether only the scale-in protection is left to remove.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_ending: bool,
+    /// Set if the group grows by several workers. `instance`, `is_terminated` and `outer` then do not apply.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) batch: Option<Batch>,
 }

@@ -1,4 +1,5 @@
-//! The packet rules, load balancer and STS of an enforced VPC, with the stack that `init` describes on idle machines.
+//! The packet rules, load balancers and STS of an enforced VPC, and the scaling of a node group, with the stack that
+//! `init` describes on idle machines.
 
 use anyhow::{Context as _, Result};
 use e2d_testkit::{Parts, Process, run_command, wait_for_text, wait_until};
@@ -143,4 +144,39 @@ fn egress_needs_a_route(account: &Account) -> Result<()> {
     account.cloud.call("ec2:DeleteRoute", &route)?;
     wait_until(TIMEOUT, "egress to fail", || Ok(get(host.command("curl"), &[&aws]).is_err()))?;
     get(host.command("curl"), &[&metadata]).map(drop)
+}
+
+#[test]
+fn the_autoscalers_stale_write_terminates_the_oldest_unprotected_workers() -> Result<()> {
+    let account = Account::start_new("emulator-autoscaler", Machines::Idle)?;
+    account.init()?;
+    account.set_cluster_fields(&json!({"node_groups": [{"name": "web", "min_size": 1, "max_size": 9}]}))?;
+    account.succeed(&["up", "--yes", "--no-wait"])?;
+    let group = account.workers()?.remove(0).group;
+    let in_service = || -> Result<Vec<String>> {
+        let workers = account.workers()?.into_iter().filter(|worker| worker.lifecycle.name() == "InService");
+        Ok(workers.map(|worker| worker.id).collect())
+    };
+
+    let mut autoscaler = account.cloud.autoscaler(&group)?;
+    account.cloud.set_capacity(&group, 4)?;
+    let grown = in_service()?;
+    autoscaler.scale_up(1)?;
+    assert_eq!(in_service()?, grown[2..]);
+
+    account.cloud.set_capacity(&group, 4)?;
+    let protected = in_service()?;
+    for id in &protected {
+        let params =
+            [("AutoScalingGroupName", &*group), ("InstanceIds.member.1", id), ("ProtectedFromScaleIn", "true")];
+        account.cloud.call("autoscaling:SetInstanceProtection", &params)?;
+    }
+    autoscaler.scale_up(1)?;
+    assert_eq!(in_service()?, protected);
+
+    // Protection does not stop a termination by ID, with which a roll removes a worker.
+    let terminate = [("InstanceId", protected[0].as_str()), ("ShouldDecrementDesiredCapacity", "true")];
+    account.cloud.call("autoscaling:TerminateInstanceInAutoScalingGroup", &terminate)?;
+    assert_eq!(in_service()?, protected[1..]);
+    account.finish()
 }

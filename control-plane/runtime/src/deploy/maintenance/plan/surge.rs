@@ -2,7 +2,8 @@
 //! terminate an old one.
 //!
 //! The cluster autoscaler, Spot interruptions and `up` change the group at any time. Therefore no step waits for a
-//! particular new instance, and the worker to terminate is chosen again from every observation.
+//! particular new instance, and the worker to terminate is chosen again from every observation. The
+//! workers have scale-in [`protection`] until the surge ends.
 //!
 //! Auto Scaling launches in the zone with the fewest instances, but a volume needs a worker in its own zone. If the new
 //! worker is in another zone, a nested surge adds one more, until a worker is launched in the volume's zone. The surges
@@ -11,6 +12,7 @@
 //! With `max_surge`, a [`batch`] replaces several workers at once wherever that is safe.
 
 mod batch;
+mod protection;
 mod service_targets;
 
 use super::capacity;
@@ -59,8 +61,12 @@ impl Replacing<'_> {
         let Size { min, max, desired } = self.group.size;
         let Some(surge) = surge else {
             self.check_cluster()?;
-            return Ok(Next::Save(Surge { desired, max, batch: self.plan_batch(), ..Surge::default() }));
+            let (batch, protected_before) = (self.plan_batch(), self.protected_workers());
+            return Ok(Next::Save(Surge { desired, max, protected_before, batch, ..Surge::default() }));
         };
+        if surge.is_ending {
+            return Ok(self.end(surge));
+        }
         if let Some(batch) = &surge.batch {
             return self.next_in_batch(surge, batch);
         }
@@ -81,6 +87,10 @@ impl Replacing<'_> {
         }
 
         let workers = self.world.workers_of(self.node_group);
+        if let Some(next) = self.hold(surge, &workers, surge.target()) {
+            return Ok(next);
+        }
+
         // Growth from a raised minimum size does not count, because the group cannot shrink back.
         let has_grown = desired > surge.desired.max(min);
         if has_grown {
@@ -94,7 +104,7 @@ impl Replacing<'_> {
         if is_resized || surge.is_abandoned || !has_worker_to_replace() {
             return Ok(self.end(surge));
         }
-        Ok(Next::Apply(self.grow(surge, &workers)))
+        Ok(Next::Apply(self.scale_to(surge.target())))
     }
 
     fn instance(&self, id: &str) -> Option<&GroupInstance> {
@@ -107,29 +117,17 @@ impl Replacing<'_> {
         health::targets(self.world).map(drop)
     }
 
-    fn grow(&self, surge: &Surge, workers: &[Worker<'_>]) -> Action {
+    /// Raises the maximum size too, if necessary.
+    fn scale_to(&self, desired: i32) -> Action {
         let (group, size) = (self.group.name.clone(), self.group.size);
-        let desired = surge.target();
         if desired <= size.max {
             return Action::SetCapacity { group, desired };
         }
-
-        // If the new worker fails, the `up` that fixes it resets the maximum. Auto Scaling would then terminate the
-        // worker with the oldest launch template version, and keep the failed one.
-        self.protect_outdated(workers).unwrap_or(Action::Resize { group, size: Size { max: desired, desired, ..size } })
+        Action::Resize { group, size: Size { max: desired, desired, ..size } }
     }
 
-    fn protect_outdated(&self, workers: &[Worker<'_>]) -> Option<Action> {
-        let exposed = workers.iter().filter(|one| needs_replacement(one, self.forced) && one.ready_node().is_some());
-        let instances: Vec<String> =
-            exposed.filter(|one| !one.instance.protected).map(|one| one.instance.id.clone()).collect();
-
-        let protect = (!instances.is_empty()).then(|| Action::Protect { group: self.group.name.clone(), instances });
-        protect.filter(|protect| !self.applied.contains(protect))
-    }
-
-    /// Returns the next step in taking one worker out of a group that has grown by one: record the choice, remove its
-    /// scale-in protection, drain it, and terminate it.
+    /// Returns the next step in taking one worker out of a group that has grown by one: record the choice, drain
+    /// it, and terminate it.
     ///
     /// `Err` is a reason to wait, such as that the extra worker has not launched or an up-to-date one is not healthy
     /// yet.
@@ -174,19 +172,13 @@ impl Replacing<'_> {
             service_targets::check_registered(self.world, worker, leaving)?;
         }
 
-        // From the drain on, these are the workers that a scale-in should take.
-        let protected = leaving.iter().filter(|worker| worker.instance.protected);
-        let instances: Vec<String> = protected.map(|worker| worker.instance.id.clone()).collect();
-        let unprotect =
-            (!instances.is_empty()).then(|| Action::Unprotect { group: self.group.name.clone(), instances });
-
         // A Pod that moved to another outdated worker would be evicted again.
         let outdated = staying.iter().filter(|worker| needs_replacement(worker, self.forced));
         let untainted = outdated.filter_map(|worker| worker.node).filter(|node| !node.is_tainted);
         let nodes: Vec<String> = untainted.map(|node| node.name.clone()).collect();
         let taint = (self.max_surge.is_some() && !nodes.is_empty()).then_some(Action::Taint(nodes));
 
-        let preparation = unprotect.into_iter().chain(taint).find(|action| !self.applied.contains(action));
+        let preparation = taint.filter(|taint| !self.applied.contains(taint));
         match preparation.or_else(|| self.drain(leaving.iter().filter_map(|worker| worker.node))) {
             Some(action) => Ok(Some(action)),
             None => service_targets::deregister(self.world, leaving),
@@ -278,7 +270,8 @@ impl Replacing<'_> {
         }
     }
 
-    /// Restores the maximum size, uncordons drained workers that are staying, and resumes the outer surge.
+    /// Restores the maximum size, and uncordons drained workers that are staying. Then resumes the outer surge, or
+    /// removes the protection.
     fn end(&self, surge: &Surge) -> Next {
         let workers = self.world.workers_of(self.node_group);
         let staying =
@@ -293,6 +286,10 @@ impl Replacing<'_> {
             let volume_zones = surge.volume_zones.clone();
             return Next::Save(Surge { volume_zones, is_abandoned: surge.is_abandoned, ..*outer });
         }
+        if let Some(next) = self.release(surge) {
+            return next;
+        }
+
         let is_stuck = |worker: &&Worker<'_>| {
             needs_replacement(worker, self.forced) && is_last_in_volume_zone(worker, surge, &workers)
         };
@@ -305,12 +302,16 @@ impl Replacing<'_> {
         self.has_raised_max(surge).then(|| Action::Resize { group: self.group.name.clone(), size })
     }
 
-    /// Returns whether the maximum is one that `grow` raised, and that neither `up` nor an operator has set since.
+    /// Returns whether the maximum is one that the surge raised, and that neither `up` nor an operator has set since.
     fn has_raised_max(&self, surge: &Surge) -> bool {
         let Size { min, max, .. } = self.group.size;
         let is_raised = surge.max < max && max <= surge.target();
         is_raised && min <= surge.max && self.node_group.max_size != Some(max)
     }
+}
+
+fn to_size(count: usize) -> i32 {
+    i32::try_from(count).unwrap_or(i32::MAX)
 }
 
 /// The termination handler cordons a Spot worker two minutes before it is gone.

@@ -10,14 +10,14 @@ use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use std::time::Duration;
 
-const GROUP: &str = "pool";
-const LONG_ROLL: usize = 10 * MAX_STEPS;
+pub(super) const GROUP: &str = "pool";
+pub(super) const LONG_ROLL: usize = 10 * MAX_STEPS;
 
 fn fixed(desired: i32) -> Size {
     Size { min: desired, max: desired, desired }
 }
 
-fn outdated(size: Size, max_surge: &str) -> Model {
+pub(super) fn outdated(size: Size, max_surge: &str) -> Model {
     let mut model = Model::new(3);
     model.fleet.zones = vec!["a", "b", "c"];
     let mut model = model.with_node_groups(&[(GROUP, size)]);
@@ -28,7 +28,7 @@ fn outdated(size: Size, max_surge: &str) -> Model {
     model
 }
 
-fn finish(model: &mut Model, task: Task<'_>) {
+pub(super) fn finish(model: &mut Model, task: Task<'_>) {
     model.run_with(task, LONG_ROLL, |_, _| ()).unwrap();
 }
 

@@ -2,6 +2,7 @@
 //!
 //! Termination hooks never run here, so only a quorum or a final snapshot preserves a write.
 
+mod autoscaler;
 mod balancer;
 mod fleet;
 mod service;
@@ -10,11 +11,13 @@ use crate::deploy::maintenance::Task;
 use crate::deploy::maintenance::step::{Action, Removal, Step};
 use crate::deploy::maintenance::world::{Controller, Etcd, EtcdState, Node, Problem, World};
 use crate::deploy::operation::{Phase, Record, Snapshot};
+use autoscaler::Autoscaler;
 use balancer::Balancer;
 use control_plane_aws::{Group, GroupInstance, Interface, Launch, Size};
 use fleet::Fleet;
 use std::collections::BTreeSet;
 
+pub(super) use autoscaler::CACHE_TICKS;
 pub(super) use fleet::NO_INGRESS;
 
 pub(super) const AGENTS: Size = Size { min: 1, max: 9, desired: 2 };
@@ -32,6 +35,7 @@ pub(super) struct Model {
     pub(super) fleet: Fleet,
     pub(super) balancer: Option<Balancer>,
     pub(super) service: Option<service::Service>,
+    autoscaler: Option<Autoscaler>,
     nodes: Vec<Node>,
     etcd: EtcdState,
     paused_at: i64,
@@ -76,6 +80,7 @@ impl Model {
             fleet: Fleet::default(),
             balancer: None,
             service: None,
+            autoscaler: None,
             nodes: vec![],
             etcd: EtcdState::Serving,
             paused_at: 0,
@@ -246,6 +251,7 @@ impl Model {
             }
         }
         self.tick_fleet();
+        self.tick_autoscaler();
         (0..self.world.controllers.len()).for_each(|index| self.scale_controller(index));
         self.publish();
         self.publish_api_targets();

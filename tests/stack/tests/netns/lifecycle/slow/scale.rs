@@ -35,6 +35,7 @@ fn run_every_command(few: usize, workers: usize) -> Result<()> {
             deploy(account, PODS_PER_DEPLOYMENT)?;
             roll(account, "1")
         })?;
+        steps.run("roll under the autoscaler", a_stale_write_of_the_size_terminates_no_old_worker)?;
         steps.run("status and doctor", |account| inspections_make_no_aws_call_per_worker(account, [few, workers]))?;
         steps.run("roll", |account| a_roll_evicts_each_pod_once(account, workers * PODS_PER_WORKER))?;
         steps.run("pause", |account| {
@@ -177,6 +178,33 @@ fn roll(account: &Account, max_surge: &str) -> Result<()> {
 
     ensure!(account.workers()?.iter().all(|worker| !old.contains(&worker.id)), "an old worker is left");
     wait_for_nodes(account, old.len())
+}
+
+fn a_stale_write_of_the_size_terminates_no_old_worker(account: &Account) -> Result<()> {
+    let size = 4;
+    scale_to(account, size)?;
+    let mut autoscaler = account.cloud.autoscaler(&group(account)?)?;
+    let in_service = || -> Result<Vec<String>> {
+        let workers = account.workers()?.into_iter().filter(|worker| worker.lifecycle.name() == "InService");
+        Ok(workers.map(|worker| worker.id).collect())
+    };
+
+    std::thread::scope(|scope| {
+        let roll = scope.spawn(|| roll(account, "100%"));
+
+        // The first worker goes alone, and the other three as a batch. Instances are listed in launch order.
+        let grown = wait_for(TIMEOUT, "the batch", || {
+            let workers = in_service()?;
+            ensure!(workers.len() == 2 * size - 1, "the group has {} workers", workers.len());
+            Ok(workers)
+        })?;
+        autoscaler.scale_up(1)?;
+        let left = in_service()?;
+
+        roll.join().unwrap()?;
+        ensure!(left.starts_with(&grown[..size]), "of the serving workers in {grown:?}, only {left:?} were left");
+        Ok(())
+    })
 }
 
 fn a_roll_evicts_each_pod_once(account: &Account, pods: usize) -> Result<()> {

@@ -3,7 +3,7 @@
 //!
 //! The first worker of a group is left to a single surge, and so is the last one in the zone of a volume.
 
-use super::{Next, Replacing, check_schedulable, needs_replacement, remember_volumes, with_recovery_hint};
+use super::{Next, Replacing, check_schedulable, needs_replacement, remember_volumes, to_size, with_recovery_hint};
 use crate::deploy::maintenance::health;
 use crate::deploy::maintenance::step::Action;
 use crate::deploy::maintenance::world::{Problem, Worker};
@@ -47,8 +47,15 @@ impl Replacing<'_> {
         let mut workers = self.world.workers_of(self.node_group);
         workers.retain(|worker| !batch.terminated.contains(&worker.instance.id));
 
+        let expected = (self.size_to_keep(surge) + to_size(batch.surplus)).min(batch.target);
+        if let Some(next) = self.hold(surge, &workers, expected) {
+            return Ok(next);
+        }
+
+        // If the autoscaler has used the raised maximum, lowering it would terminate workers without a drain.
         let Size { max, desired, .. } = self.group.size;
-        let surplus = to_count(desired - self.size_to_keep(surge)).min(batch.surplus);
+        let above_max = if self.has_raised_max(surge) { to_count(desired - surge.max) } else { 0 };
+        let surplus = to_count(desired - self.size_to_keep(surge)).min(batch.surplus).max(above_max);
         if surplus > 0 {
             return self.remove_surplus(surge, Batch { surplus, ..batch.clone() }, workers);
         }
@@ -61,7 +68,7 @@ impl Replacing<'_> {
         if is_resized || self.plan_batch().as_ref() != Some(batch) {
             return Ok(self.end(surge));
         }
-        Ok(Next::Apply(self.grow(surge, &workers)))
+        Ok(Next::Apply(self.scale_to(batch.target)))
     }
 
     /// The group cannot shrink below a minimum that was raised meanwhile.
@@ -114,10 +121,7 @@ impl Replacing<'_> {
         // The cluster autoscaler must not use the rest of a raised maximum.
         let Size { min, max, .. } = self.group.size;
         let max = if self.has_raised_max(surge) { surge.max.max(desired) } else { max };
-
-        // If another launch succeeds just now, Auto Scaling would scale in an old worker that has not been drained.
-        let cancel = Action::CancelLaunches { group: self.group.name.clone(), size: Size { min, max, desired }, cause };
-        Some(self.protect_outdated(workers).unwrap_or(cancel))
+        Some(Action::CancelLaunches { group: self.group.name.clone(), size: Size { min, max, desired }, cause })
     }
 
     fn choose_several<'a>(&self, mut surge: Surge, mut staying: Vec<Worker<'a>>, count: usize) -> Choice<'a> {
@@ -145,8 +149,4 @@ impl Replacing<'_> {
 
 fn to_count(size: i32) -> usize {
     usize::try_from(size).unwrap_or_default()
-}
-
-fn to_size(count: usize) -> i32 {
-    i32::try_from(count).unwrap_or(i32::MAX)
 }

@@ -6,6 +6,7 @@ use super::{BROKEN, Model, node};
 use crate::deploy::maintenance::step::{Action, Removal};
 use crate::deploy::maintenance::world::{Controller, Node, NodeGroup};
 use control_plane_aws::{Group, GroupInstance, Size};
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The launch template version whose workers join, but fail the load balancer's health check.
@@ -31,6 +32,7 @@ pub(crate) struct Fleet {
     pub(crate) drains: Vec<Vec<String>>,
     /// The Nodes that the scheduler could have preferred for an evicted Pod.
     pub(crate) destinations: BTreeSet<String>,
+    pub(super) undrained_losses: Vec<String>,
     zone_of: BTreeMap<String, &'static str>,
     /// The zones that must always have a worker.
     volume_zones: Vec<&'static str>,
@@ -73,6 +75,14 @@ impl Model {
         }
     }
 
+    /// Changes a group's limits in the cluster file, and runs `up`.
+    pub(crate) fn deploy_limits(&mut self, group: &str, size: Size) {
+        self.fleet.sizes.insert(group.into(), size);
+
+        let version = self.group(group).template_version.clone().unwrap();
+        self.deploy_workers(&version);
+    }
+
     /// Deploys a new minor version, which the node groups do not launch until they are released.
     pub(crate) fn upgrade(&mut self, version: &str) {
         self.deploy(version);
@@ -107,7 +117,12 @@ impl Model {
                 self.fleet.terminated.push(id.clone());
             }
             Action::Protect { group, instances } => {
-                self.group(group).instances.iter_mut().for_each(|one| one.protected |= instances.contains(&one.id));
+                // Auto Scaling refuses the whole request otherwise.
+                let named = self.world.workers().filter(|worker| instances.contains(&worker.instance.id));
+                if named.filter(|worker| worker.instance.lifecycle == "InService").count() == instances.len() {
+                    let all = self.group(group).instances.iter_mut();
+                    all.for_each(|one| one.protected |= instances.contains(&one.id));
+                }
             }
             Action::CompleteHooks { group, instances } if self.fleet.sizes.contains_key(group) => {
                 assert!(instances.iter().all(|id| self.target(id).is_none()), "{instances:?} are still registered");
@@ -171,7 +186,7 @@ impl Model {
                 continue;
             }
             let node_group = self.world.node_groups.iter_mut().find(|one| one.group == group.name).unwrap();
-            node_group.launch_failure = self.fleet.scale(group, now).err();
+            node_group.launch_failure = self.fleet.scale(group, &self.nodes, now).err();
             for GroupInstance { id, lifecycle, template_version, .. } in &group.instances {
                 let (age, version) = (now - self.fleet.since[id], template_version.as_deref().unwrap());
                 let state = match lifecycle.as_str() {
@@ -198,8 +213,8 @@ impl Model {
 }
 
 impl Fleet {
-    /// Moves a group one step towards its desired capacity. Like Auto Scaling, it scales in the oldest version first.
-    fn scale(&mut self, group: &mut Group, now: i64) -> Result<(), String> {
+    /// Launches one worker if the group has too few, or scales in all that it has too many.
+    fn scale(&mut self, group: &mut Group, nodes: &[Node], now: i64) -> Result<(), String> {
         assert!((group.size.min..=group.size.max).contains(&group.size.desired), "{group:?}");
         let before = group.instances.len();
         group.instances.retain(|one| !one.awaits_termination_hook() || now - self.since[&one.id] < HOOK_TICKS);
@@ -228,12 +243,25 @@ impl Fleet {
                 template_version,
                 protected: false,
             });
-        } else if count > desired
-            && let Some(oldest) = group.instances.iter_mut().find(|one| !one.is_terminating() && !one.protected)
-        {
-            oldest.lifecycle = "Terminating".into();
-            self.since.insert(oldest.id.clone(), now);
+        }
+        for _ in desired..count {
+            self.scale_in(group, nodes, now);
         }
         Ok(())
+    }
+
+    /// Like Auto Scaling, terminates the oldest unprotected worker in the zone with the most workers, without a drain.
+    fn scale_in(&mut self, group: &mut Group, nodes: &[Node], now: i64) {
+        let active = || group.instances.iter().enumerate().filter(|(_, one)| !one.is_terminating());
+        let zone_size = |id: &String| active().filter(|(_, one)| self.zone_of[&one.id] == self.zone_of[id]).count();
+        let unprotected = active().filter(|(_, one)| !one.protected);
+        let Some((index, _)) = unprotected.min_by_key(|(_, one)| Reverse(zone_size(&one.id))) else { return };
+
+        let instance = &mut group.instances[index];
+        instance.lifecycle = "Terminating".into();
+        self.since.insert(instance.id.clone(), now);
+        if nodes.iter().any(|node| node.name == instance.id && !node.is_drained) {
+            self.undrained_losses.push(instance.id.clone());
+        }
     }
 }
