@@ -69,10 +69,19 @@ pub(crate) fn deregistration_delay(state: &State, group: &str) -> Option<Duratio
 
 /// Returns the deregistration delay of a target group.
 pub(crate) fn delay_of(target_group: &Resource) -> Duration {
-    let mut attributes = items(&target_group.properties["TargetGroupAttributes"]).iter();
-    let delay = attributes.find(|attribute| attribute["Key"] == "deregistration_delay.timeout_seconds");
-    let seconds = delay.and_then(|delay| scalar(&delay["Value"]).parse().ok());
+    let seconds = attribute(target_group, "deregistration_delay.timeout_seconds").and_then(|delay| delay.parse().ok());
     seconds.map_or(DEFAULT_DEREGISTRATION_DELAY, Duration::from_secs)
+}
+
+/// For TCP, that is the default of instance targets only.
+pub(crate) fn preserves_client_addresses(target_group: &Resource) -> bool {
+    let by_default = target_group.text("TargetType") != "ip";
+    attribute(target_group, "preserve_client_ip.enabled").map_or(by_default, |value| value == "true")
+}
+
+fn attribute(target_group: &Resource, key: &str) -> Option<String> {
+    let mut attributes = items(&target_group.properties["TargetGroupAttributes"]).iter();
+    attributes.find(|attribute| attribute["Key"] == key).map(|attribute| scalar(&attribute["Value"]))
 }
 
 pub(crate) fn call(api: &Api, query: &Query) -> Result<Element> {

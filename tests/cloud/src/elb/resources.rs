@@ -114,7 +114,7 @@ fn delete(api: &Api, arn: &str) -> Result<Value> {
     Ok(json!({}))
 }
 
-fn balancers_of<'a>(state: &'a State, target_group: &str) -> Vec<&'a str> {
+pub(crate) fn balancers_of<'a>(state: &'a State, target_group: &str) -> Vec<&'a str> {
     let listeners =
         state.resources.iter().filter(|one| one.properties["DefaultActions"][0]["TargetGroupArn"] == target_group);
     listeners.map(|listener| listener.text("LoadBalancerArn")).collect()

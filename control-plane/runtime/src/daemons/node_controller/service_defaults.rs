@@ -3,6 +3,8 @@
 //! The AWS Load Balancer Controller has no setting for default subnets, and by itself finds none for an internal load
 //! balancer in a default VPC.
 
+mod client_addresses;
+
 use k8s_openapi::api::core::v1::Service;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ManagedFieldsEntry;
 use kube::ResourceExt as _;
@@ -34,13 +36,13 @@ pub(super) struct Defaults {
 }
 
 /// Annotations by key. `None` removes one.
-type Changes<'a> = BTreeMap<&'static str, Option<&'a str>>;
+type Changes<'a> = BTreeMap<String, Option<&'a str>>;
 
 pub(super) fn plan<'a>(service: &Service, defaults: &'a Defaults) -> Changes<'a> {
-    let mut changes = Changes::new();
     if !is_for_the_controller(service) {
-        return changes;
+        return Changes::new();
     }
+    let mut changes = BTreeMap::new();
 
     // Only a new Service can get a class. These two annotations have the same effect.
     if class(service).is_none() {
@@ -66,7 +68,9 @@ pub(super) fn plan<'a>(service: &Service, defaults: &'a Defaults) -> Changes<'a>
     } else if has_moved {
         changes.extend([(SUBNETS, None), (SUBNETS_VPC, None)]);
     }
-    changes
+
+    let changes = changes.into_iter().map(|(key, value)| (key.to_owned(), value));
+    changes.chain(client_addresses::plan(service)).collect()
 }
 
 /// Returns the field managers to keep, if ours is among them. A default must have no manager, or it would conflict
@@ -158,6 +162,16 @@ mod tests {
             let service = service(Some(CLASS), &annotations);
             assert_eq!(plan(&service, &defaults()).remove(CROSS_ZONE), expected, "{annotations}");
         }
+    }
+
+    #[test]
+    fn a_plain_service_gets_a_load_balancer_that_its_own_workers_can_reach() {
+        let plain = json!({"metadata": {}, "spec": {"loadBalancerClass": CLASS, "ports": [{"port": 1883}]}});
+
+        let changes = json!(plan(&serde_json::from_value(plain).unwrap(), &defaults()));
+
+        let attributes = &changes["service.beta.kubernetes.io/aws-load-balancer-target-group-attributes.1883"];
+        assert_eq!(attributes, "preserve_client_ip.enabled=false");
     }
 
     #[test]

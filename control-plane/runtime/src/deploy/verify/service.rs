@@ -10,6 +10,8 @@ use serde_json::json;
 
 /// Names the Service and its own server. The shared servers may stop before the load balancer is ready.
 const NAME: &str = "balanced";
+/// So many must succeed in a row. If client addresses are preserved, only those fail that return to the Pod's own Node.
+const CONNECTIONS: usize = 20;
 
 pub(super) async fn check(sandbox: &Sandbox<'_>) -> Result<()> {
     ensure!(service_balancers::is_deployed(&sandbox.deployed.outputs), Skipped("`load_balancer_services` is off"));
@@ -20,17 +22,17 @@ pub(super) async fn check(sandbox: &Sandbox<'_>) -> Result<()> {
     wait_for_target(sandbox).await?;
 
     let url = format!("http://{hostname}:{PORT}/");
-    let probe = sandbox.probe("load-balancer", 0, &["fetch", "the load balancer", &url, NAME])?;
-    sandbox.run(&probe, "check that the subnets' network ACLs admit the Pods and the node ports").await
+    let mut call = vec!["fetch"];
+    call.extend(["the load balancer", &url, NAME].repeat(CONNECTIONS));
+    let hint = "check that the subnets' network ACLs admit the Pods and the node ports, and run `control-plane status`: \
+                outdated controllers may leave client IP preservation on";
+    sandbox.run(&sandbox.probe("load-balancer", 0, &call)?, hint).await
 }
 
+/// The Service has no annotations, so that it gets the defaults.
 async fn create_service(sandbox: &Sandbox<'_>) -> Result<()> {
-    // A load balancer that keeps the client's address cannot connect a worker to itself.
-    let attributes = "preserve_client_ip.enabled=false";
-    let annotations = json!({"service.beta.kubernetes.io/aws-load-balancer-target-group-attributes": attributes});
-
     let service = json!({
-        "metadata": {"name": NAME, "annotations": annotations},
+        "metadata": {"name": NAME},
         "spec": {"type": "LoadBalancer", "selector": {NAME_LABEL: NAME}, "ports": [{"port": PORT}]},
     });
     sandbox.kube.create(&sandbox.core("services"), &service).await.map(drop)

@@ -1,17 +1,18 @@
 //! The TCP listeners and health checks of Network Load Balancers. They have one listener each, always balance across
-//! zones, and do not preserve the client's address.
+//! zones, and never show the client's address to a target. Where AWS would, a target cannot connect to itself.
 
 use super::{POLL_INTERVAL, connect, number};
 use crate::api::Api;
-use crate::lock;
 use crate::resource::{LISTENER, Resource};
+use crate::state::State;
+use crate::{elb, lock};
 use anyhow::Result;
 use e2d_testkit::Namespace;
 use std::collections::BTreeMap;
-use std::net::Ipv4Addr;
+use std::net::{IpAddr, Ipv4Addr};
 use std::sync::Arc;
 use std::time::Duration;
-use tokio::io::copy_bidirectional;
+use tokio::io::{copy, copy_bidirectional, sink};
 use tokio::net::TcpListener;
 use tokio::process::Command;
 use tokio::task::JoinHandle;
@@ -68,7 +69,7 @@ async fn forward(api: &Api, socket: TcpListener, group: &Resource) -> Result<()>
 
     let mut turn = 0;
     loop {
-        let (mut client, _) = socket.accept().await?;
+        let (mut client, source) = socket.accept().await?;
         let targets = lock(&api.state).ip_targets[&group.id].in_service();
         if targets.is_empty() {
             continue;
@@ -76,6 +77,12 @@ async fn forward(api: &Api, socket: TcpListener, group: &Resource) -> Result<()>
 
         turn += 1;
         let target = targets[turn % targets.len()];
+        if is_hairpin(&lock(&api.state), &group.id, source.ip(), target) {
+            // The client gets no response, and gives up by its own timeout.
+            tokio::spawn(async move { copy(&mut client, &mut sink()).await });
+            continue;
+        }
+
         tokio::spawn(async move {
             let mut server = connect(node, target, port).await?;
             client.set_nodelay(true)?;
@@ -83,6 +90,20 @@ async fn forward(api: &Api, socket: TcpListener, group: &Resource) -> Result<()>
             anyhow::Ok(copy_bidirectional(&mut client, &mut server).await?)
         });
     }
+}
+
+/// Returns whether the target would get a packet from one of its own addresses, and so never answer the load balancer.
+/// An internet-facing load balancer sees the client's public address instead.
+fn is_hairpin(state: &State, group: &str, source: IpAddr, target: Ipv4Addr) -> bool {
+    let is_internal = |arn: &&str| state.resource(arn).is_some_and(|balancer| balancer.text("Scheme") == "internal");
+    let has_internal_balancer = elb::resources::balancers_of(state, group).iter().any(is_internal);
+    let preserves_source = state.resource(group).is_some_and(elb::preserves_client_addresses);
+
+    let instances = state.instances.iter().filter(|instance| instance.address == target);
+    let mut interfaces = instances.flat_map(|instance| state.enis_of(instance));
+    let is_own_address = interfaces.any(|interface| interface.addresses().any(|address| address == source));
+
+    has_internal_balancer && preserves_source && is_own_address
 }
 
 /// Checks all target groups together, at the longest of their intervals.

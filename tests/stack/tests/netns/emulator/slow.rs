@@ -3,7 +3,7 @@
 
 use anyhow::{Context as _, Result};
 use e2d_testkit::{Parts, Process, run_command, wait_for_text, wait_until};
-use e2d_tests_cloud::{Cloud, Host, Instance, TIMEOUT};
+use e2d_tests_cloud::{Cloud, Element, Host, Instance, TIMEOUT};
 use e2d_tests_stack::{Account, Machines};
 use serde_json::{Value, json};
 use std::process::Command;
@@ -57,6 +57,84 @@ fn an_enforced_vpc_filters_balances_and_verifies_tokens() -> Result<()> {
     sts_verifies_tokens(&account, &outputs)?;
     egress_needs_a_route(&account)?;
     account.finish()
+}
+
+#[test]
+fn a_target_reaches_itself_through_an_internal_balancer_only_without_client_addresses() -> Result<()> {
+    let mut account = Account::start_new("emulator-hairpin", Machines::Idle)?;
+    account.enforce_vpc()?;
+    account.init()?;
+    account.succeed(&["up", "--yes", "--no-wait"])?;
+    let (controller, worker) = (account.controllers()?.remove(0), account.workers()?.remove(0));
+    let _server = serve(&account, &worker, "8080")?;
+    let (group, url) = create_internal_balancer(&account, &worker)?;
+    let from = |instance: &Instance| get(account.cloud.host(&instance.id)?.command("curl"), &[&url]);
+
+    wait_for_text(TIMEOUT, &worker.id, || from(&controller))?;
+    assert_dropped(&from(&worker));
+
+    let off = [
+        ("TargetGroupArn", group.as_str()),
+        ("Attributes.member.1.Key", "preserve_client_ip.enabled"),
+        ("Attributes.member.1.Value", "false"),
+    ];
+    account.cloud.call("elasticloadbalancing:ModifyTargetGroupAttributes", &off)?;
+    assert_eq!(from(&worker)?, worker.id);
+    account.finish()
+}
+
+/// Creates a Network Load Balancer for port 8080 of an instance. Returns its target group, and the URL of `/ping`.
+fn create_internal_balancer(account: &Account, target: &Instance) -> Result<(String, String)> {
+    let create = |kind: &str, params: &[(&str, &str)]| -> Result<Element> {
+        let response = account.cloud.call(&format!("elasticloadbalancing:Create{kind}"), params)?;
+        Ok(response.list(&format!("Create{kind}Result/{kind}s"))[0].clone())
+    };
+
+    // The workers admit the security group of the stack's own load balancer.
+    let resources = account.cloud.resources();
+    let own = resources.iter().find(|one| one.kind.ends_with("::LoadBalancer")).context("no load balancer")?;
+    let [subnet, security_group] = ["Subnets", "SecurityGroups"].map(|name| own.properties[name][0].as_str().unwrap());
+    let rule = [
+        ("GroupId", security_group),
+        ("IpPermissions.1.IpProtocol", "tcp"),
+        ("IpPermissions.1.FromPort", "1883"),
+        ("IpPermissions.1.ToPort", "1883"),
+        ("IpPermissions.1.IpRanges.1.CidrIp", "0.0.0.0/0"),
+    ];
+    account.cloud.call("ec2:AuthorizeSecurityGroupIngress", &rule)?;
+
+    let balancer = [
+        ("Name", "private"),
+        ("Type", "network"),
+        ("Scheme", "internal"),
+        ("Subnets.member.1", subnet),
+        ("SecurityGroups.member.1", security_group),
+    ];
+    let balancer = create("LoadBalancer", &balancer)?;
+
+    let group = [
+        ("Name", "private"),
+        ("TargetType", "instance"),
+        ("Port", "8080"),
+        ("HealthCheckProtocol", "TCP"),
+        ("HealthCheckIntervalSeconds", "1"),
+        ("HealthyThresholdCount", "2"),
+        ("UnhealthyThresholdCount", "2"),
+    ];
+    let group = create("TargetGroup", &group)?.text("TargetGroupArn").to_owned();
+    let targets = [("TargetGroupArn", group.as_str()), ("Targets.member.1.Id", &target.id)];
+    account.cloud.call("elasticloadbalancing:RegisterTargets", &targets)?;
+
+    let listener = [
+        ("LoadBalancerArn", balancer.text("LoadBalancerArn")),
+        ("Protocol", "TCP"),
+        ("Port", "1883"),
+        ("DefaultActions.member.1.TargetGroupArn", &group),
+    ];
+    create("Listener", &listener)?;
+
+    let address = account.cloud.resolve(balancer.text("DNSName"))[0];
+    Ok((group, format!("http://{address}:1883/ping")))
 }
 
 fn security_groups_apply(account: &Account) -> Result<()> {

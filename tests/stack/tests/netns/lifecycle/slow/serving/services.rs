@@ -137,6 +137,11 @@ fn a_service_from_an_outage_gets_an_internal_load_balancer(account: &Account) ->
     ensure!(url.starts_with("http://internal-"), "{url} is public");
     wait_for_text(TIMEOUT, GREETING, || account.shell(controller, &format!("curl --silent --max-time 5 {url}")))?;
 
+    // The load balancer takes its three targets in turn, so some of these connections return to the worker.
+    let worker = &account.workers()?[0];
+    let requests = format!("for _ in $(seq 9); do curl --silent --show-error --max-time 5 {url}; done");
+    wait_for(TIMEOUT, "a worker to reach itself", || account.shell(worker, &requests))?;
+
     let refusal = kubectl(account, "replace --filename=manifest.yaml").err().context("the annotations were dropped")?;
     ensure!(refusal.to_string().contains("would delete the Service's load balancer"), "{refusal}");
     kubectl(account, "delete service private --timeout=3m").map(drop)
