@@ -3,6 +3,9 @@
 //! The releases come from the Go module proxy, which knows the Git tags of Go projects. A new major version has another
 //! module path, so it is not reported.
 
+#[cfg(test)]
+mod tested_versions;
+
 use crate::workspace::Workspace;
 use crate::{out, program};
 use anyhow::{Context, Result};
@@ -78,9 +81,13 @@ fn downloads(text: &str) -> Vec<Pin> {
 
 /// Parses the `images` of an `addon.yaml`.
 fn images(text: &str) -> Vec<Pin> {
+    image_tags(text).map(|(name, tag)| (name.into(), parse(tag))).collect()
+}
+
+fn image_tags(text: &str) -> impl Iterator<Item = (&str, &str)> {
     let lines = text.lines().skip_while(|line| *line != "images:").skip(1).take_while(|line| line.starts_with(' '));
     let entries = lines.map(str::trim).filter(|line| !line.starts_with('#')).filter_map(|line| line.split_once(": "));
-    entries.map(|(name, image)| (name.into(), image.rsplit(':').next().and_then(parse))).collect()
+    entries.map(|(name, image)| (name, image.rsplit(':').next().unwrap_or(image)))
 }
 
 /// Sorts the pins, and drops the older patch releases that are kept for deployed clusters.
