@@ -1,17 +1,22 @@
 //! Tries a deployed cluster's features with real workloads, in a temporary namespace.
 //!
 //! `sandbox` is that namespace, and `pods` runs servers and probes in it, on the Nodes that `nodes` chooses. The checks are
-//! in `network`, `ingress`, `service`, `identity` and `data`. `runs` tells killed runs from running ones, and `cleanup` removes
-//! what they made.
+//! in `network`, `ingress`, `service`, `identity`, `data`, and a module for each further add-on, which judges the
+//! `responses` that a Pod got. `runs` tells killed runs from running ones, and `cleanup` removes what they made.
 
 mod api;
+mod autoscaler;
 mod cleanup;
+mod dashboard;
 mod data;
+mod datadog;
 mod identity;
 mod ingress;
+mod kube2iam;
 mod network;
 mod nodes;
 mod pods;
+mod responses;
 mod runs;
 mod sandbox;
 mod service;
@@ -56,6 +61,10 @@ pub enum Feature {
     NetworkPolicy,
     Undo,
     LoadBalancerService,
+    Kube2iam,
+    Autoscaler,
+    Dashboard,
+    Datadog,
 }
 
 impl Feature {
@@ -144,6 +153,10 @@ async fn run_check(sandbox: &Sandbox<'_>, feature: Feature) -> Check {
         Feature::NetworkPolicy => ("network-policy", network::policy(sandbox).boxed_local()),
         Feature::Undo => ("undo", data::undo(sandbox).boxed_local()),
         Feature::LoadBalancerService => ("load-balancer-service", service::check(sandbox).boxed_local()),
+        Feature::Kube2iam => ("kube2iam", kube2iam::check(sandbox).boxed_local()),
+        Feature::Autoscaler => ("autoscaler", autoscaler::check(sandbox).boxed_local()),
+        Feature::Dashboard => ("dashboard", dashboard::check(sandbox).boxed_local()),
+        Feature::Datadog => ("datadog", datadog::check(sandbox).boxed_local()),
     };
 
     let limit = sandbox.options.timeout + GRACE_PERIOD;
@@ -160,4 +173,18 @@ fn failure(message: impl Into<String>, hint: &str) -> anyhow::Error {
 fn interrupted(state: &str) -> anyhow::Error {
     let error = Code::OperationInterrupted.error(format!("verify was interrupted; {state}"));
     error.hint("run `control-plane verify` again").into()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Asserts that a check passes, or with `expected` that it fails and reports that value.
+    #[track_caller]
+    pub(super) fn assert_verdict(verdict: Result<()>, expected: Option<&str>) {
+        let check = serde_json::json!(Check::new("check", verdict));
+
+        assert_eq!(check["outcome"], if expected.is_some() { "fail" } else { "pass" }, "{expected:?}: {check}");
+        assert!(api::text(&check["message"]).contains(expected.unwrap_or_default()), "{expected:?}: {check}");
+    }
 }

@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 pub(super) const PORT: u16 = 9376;
 /// The label that has a Pod's name, for selectors.
 pub(super) const NAME_LABEL: &str = "app.kubernetes.io/instance";
-const SCRIPT: &str = include_str!("probe.sh");
+pub(super) const SCRIPT: &str = include_str!("probe.sh");
 const NOBODY: u32 = 65534;
 /// A probe repeats a failed attempt for the timeout divided by this. The rest is for pulling the image and starting Pods.
 const RETRY_DIVISOR: u64 = 6;
@@ -55,7 +55,12 @@ impl Sandbox<'_> {
 
     /// Runs a probe to its end. `hint` is the advice for its failure.
     pub(super) async fn run(&self, probe: &Value, hint: &str) -> Result<()> {
-        self.run_until(probe, |pod| pod["status"]["phase"] == "Succeeded", hint).await.map(drop)
+        self.run_to_end(probe, hint).await.map(drop)
+    }
+
+    /// Like [`Self::run`], and returns the Pod.
+    pub(super) async fn run_to_end(&self, probe: &Value, hint: &str) -> Result<Value> {
+        self.run_until(probe, |pod| pod["status"]["phase"] == "Succeeded", hint).await
     }
 
     async fn run_until(&self, pod: &Value, is_done: fn(&Value) -> bool, hint: &str) -> Result<Value> {

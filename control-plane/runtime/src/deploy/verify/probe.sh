@@ -1,6 +1,7 @@
 #!/bin/sh
 # Usage: probe.sh SECONDS FUNCTION [ARGUMENT...]
-# Repeats a function until it succeeds. After SECONDS, fails with its last output.
+# Repeats a function until it succeeds, and makes its output the termination message. After SECONDS, fails with its
+# last output.
 # Runs without privileges in the agnhost image, which is Alpine with curl and dig.
 
 fail() {
@@ -8,7 +9,7 @@ fail() {
     exit 1
 }
 
-# The probes test network paths and send no secret, so any certificate will do.
+# The probes test network paths, so any certificate will do. Their only secret is a token without permissions.
 request() {
     curl --silent --show-error --globoff --insecure --max-time 8 "$@" 2>&1
 }
@@ -61,9 +62,38 @@ identity() {
     grep -q . "${AWS_WEB_IDENTITY_TOKEN_FILE-}" || fail "cannot read its web identity token"
 }
 
+respond() {
+    request --noproxy '*' --write-out ' %{http_code}' "$@"
+}
+
+# Arguments, for each request: its kind and its URL. Prints a line for each, with the status and the start of the body.
+report() {
+    lines=
+    while [ $# -gt 0 ]; do
+        case $1 in
+            get) response=$(respond "$2") ;;
+            get-as-pod)
+                token=$(cat "${TOKEN_FILE:-/var/run/secrets/kubernetes.io/serviceaccount/token}")
+                response=$(echo "Authorization: Bearer $token" | respond --header @- "$2")
+                ;;
+            imds-token)
+                lifetime='X-aws-ec2-metadata-token-ttl-seconds: 1'
+                response=$(respond --request PUT --header "$lifetime" --output /dev/null "$2")
+                ;;
+        esac || fail "cannot reach $2: ${response% *}"
+
+        body=$(printf %s "${response% *}" | tr '\r\n' '  ' | head -c 800)
+        lines="$lines${response##* } $body
+"
+        shift 2
+    done
+    printf %s "$lines"
+}
+
 deadline=$(($(date +%s) + $1))
 shift
 until output=$("$@" 2>/dev/null); do
     [ "$(date +%s)" -lt "$deadline" ] || fail "$output"
     sleep 1
 done
+[ -z "$output" ] || printf %s "$output" >"${REPORT_FILE:-/dev/termination-log}"

@@ -22,6 +22,10 @@ pass  web-identity
 skip  network-policy: `network_policy` is off
 pass  undo
 skip  load-balancer-service: `load_balancer_services` is off
+skip  kube2iam: the `kube2iam` add-on is not installed
+skip  autoscaler: the `cluster-autoscaler` add-on is not installed
+skip  dashboard: the `dashboard` add-on is not installed
+skip  datadog: the `datadog` add-on is not installed
 pass  cleanup
 ";
 
