@@ -108,6 +108,7 @@ pub(crate) enum Part {
     Traefik,
     PodIdentityWebhook,
     Prometheus,
+    DatadogChecksBase,
     Patroni,
     Postgresql,
     Chromium,
@@ -265,6 +266,7 @@ pub(crate) fn install(workspace: &Workspace, part: Part) -> Result<Installed> {
         Part::SealedSecrets => images::install_sealed_secrets(workspace),
         Part::Images => images::install(workspace),
         Part::Prometheus => prometheus::install(workspace),
+        Part::DatadogChecksBase => python::install(workspace, "datadog-checks-base", "python", "called by tests"),
         Part::Patroni => python::install(workspace, "patroni", "patroni", "called by tests, as a client of etcd"),
         Part::Postgresql => postgresql::install(workspace),
         Part::AwsIamAuthenticator => {

@@ -160,6 +160,15 @@ impl Parts {
         found.with_context(|| format!("{name} is not in {dir}; install it: cargo xtask parts {part}"))
     }
 
+    /// Returns the interpreter of the virtual environment that has a Python library.
+    pub fn python(&self, part: &str) -> Result<Utf8PathBuf> {
+        let python = self.dir.join(part).join("env/bin/python");
+        if !python.is_file() {
+            bail!("{python} is missing; install it: cargo xtask parts {part}");
+        }
+        Ok(python)
+    }
+
     /// Returns the path of the e2d binary of release 2bf9cee.
     pub fn released_e2d(&self) -> Result<Utf8PathBuf> {
         let binary = self.dir.join("e2d-2bf9cee/e2d");

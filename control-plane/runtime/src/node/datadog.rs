@@ -15,6 +15,7 @@ mod tests;
 pub use spec::Spec;
 
 use crate::code::Code;
+use crate::node::tree::File;
 use anyhow::{Result, anyhow};
 use camino::Utf8Path;
 use e2d_pki::secret_store::SecretStore;
@@ -44,9 +45,10 @@ pub async fn setup(spec: Option<&Spec>, root: &Utf8Path, is_dry_run: bool) -> Ve
 pub async fn configure(spec: &Spec, store: &dyn SecretStore) -> Result<()> {
     let api_key = observe::key(store, "DD_API_KEY").await?;
     let api_key = api_key.ok_or_else(|| anyhow!("{}/DD_API_KEY does not exist", spec.secrets))?;
-    let mut credentials = Credentials { api_key, ..observe::certificates(spec)? };
+    let root = Utf8Path::new("/");
+    let mut credentials = Credentials { api_key, ..observe::certificates(spec, root)? };
     let lookup = kubernetes::complete(spec, store, &mut credentials).await;
-    let (root, account) = (Utf8Path::new("/"), Account::agent()?);
+    let account = Account::agent()?;
     let desired = render::configuration(spec, &credentials);
     let agent = observe::agent(spec, &desired, account).await?;
     for action in plan::configure(&desired, agent, lookup.is_ok()) {
@@ -54,4 +56,11 @@ pub async fn configure(spec: &Spec, store: &dyn SecretStore) -> Result<()> {
         output::note(&action.to_string());
     }
     lookup?.map_or(Ok(()), |pending| Err(anyhow!("the agent is only partly configured: {pending}")))
+}
+
+/// Renders the agent's files from the certificates below `root`, without the credentials that Kubernetes holds. Tests
+/// run these through Datadog's library.
+pub fn local_files(spec: &Spec, root: &Utf8Path, api_key: &str) -> Result<Vec<File>> {
+    let credentials = Credentials { api_key: api_key.to_owned().into(), ..observe::certificates(spec, root)? };
+    Ok(render::configuration(spec, &credentials).files)
 }

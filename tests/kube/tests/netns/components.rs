@@ -1,5 +1,6 @@
 //! Checks of the components' behaviour during restores and restarts. They run on clusters that other tests start.
 
+mod datadog;
 mod host;
 mod settings;
 

@@ -70,8 +70,8 @@ pub(super) async fn key(store: &dyn SecretStore, name: &str) -> Result<Option<Se
     Ok(Some(Secret::new(key.into())))
 }
 
-pub(super) fn certificates(spec: &Spec) -> Result<Credentials> {
-    let read = |name: &str| fs_err::read_to_string(format!("/{CONFIG_DIR}/pki/{name}")).map(Secret::new);
+pub(super) fn certificates(spec: &Spec, root: &Utf8Path) -> Result<Credentials> {
+    let read = |name: &str| fs_err::read_to_string(root.join(CONFIG_DIR).join("pki").join(name)).map(Secret::new);
     let mut credentials = Credentials { ca: read("ca.crt")?, ..Credentials::default() };
     if spec.is_controller() {
         credentials.certificate = Some((read("controller-monitoring.crt")?, read("controller-monitoring.key")?));
