@@ -42,6 +42,7 @@ mod status;
 mod target;
 mod template;
 mod token;
+mod trial;
 mod undo;
 mod up;
 mod verify;
@@ -93,11 +94,12 @@ use rotate::{RevokeAdminsArgs, RotateCommand};
 use site::SiteCommand as _;
 use source::SourceCommand as _;
 use std::ffi::OsString;
+use trial::TrialArgs;
 use verify::VerifyArgs;
 
 /// The sections of `--help`.
 const GROUPS: &[(&str, &[&str])] = &[
-    ("Create and delete", &["init", "plan", "up", "addons", "down", "local"]),
+    ("Create and delete", &["init", "plan", "up", "addons", "down", "trial", "local"]),
     ("Inspect and connect", &["status", "doctor", "verify", "outputs", "kubeconfig"]),
     ("Back up and restore", &["snapshot", "history", "browse", "undo", "restore"]),
     ("Maintain", &["roll", "pause", "resume", "rotate", "revoke-admins", "disks"]),
@@ -208,6 +210,8 @@ pub enum Verb {
     /// Generate man pages and reference documentation
     #[command(subcommand, hide = true)]
     Generate(Generate),
+    /// Try a sandbox account with a temporary cluster, and write a report
+    Trial(Box<TrialArgs>),
     /// List or delete the EBS volumes of deleted claims
     #[command(subcommand)]
     Disks(DisksCommand),
@@ -294,6 +298,7 @@ impl Verb {
             Self::Completions { shell } => generate::completions(shell),
             Self::Version { output } => version::print("control-plane", output),
             Self::Generate(what) => what.execute(),
+            Self::Trial(args) => args.run(),
             Self::Disks(command) => command.run(),
             Self::Rotate(command) => command.run(),
             Self::RevokeAdmins(args) => args.run(),

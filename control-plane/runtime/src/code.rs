@@ -188,6 +188,7 @@ pub enum Code {
     RotationRefused,
     RotationPending,
     CredentialInUse,
+    TrialRefused,
 }
 
 impl Code {

@@ -24,5 +24,6 @@ pub mod rotation;
 pub mod service_balancers;
 pub mod signing_key;
 pub mod status;
+pub mod trial;
 pub mod up;
 pub mod verify;

@@ -46,7 +46,7 @@ impl Account {
     pub fn cli(&self, arguments: &[&str]) -> Command {
         let mut command = self.command(&self.binary);
         command.args(arguments).args(["--file", FILE]).stdin(Stdio::null());
-        if matches!(arguments, ["up" | "plan", ..]) && !arguments.contains(&"--package") {
+        if matches!(arguments, ["up" | "plan" | "trial", ..]) && !arguments.contains(&"--package") {
             command.args(["--package", "package"]);
         }
         command

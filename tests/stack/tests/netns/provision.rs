@@ -14,6 +14,7 @@ mod slow {
     mod released;
     mod releases;
     mod restrictions;
+    mod trial;
     mod workstation_image;
 }
 

@@ -6,6 +6,7 @@ mod etcd_template;
 mod flat_network;
 mod monitoring;
 mod recovery;
+mod trial;
 mod undo;
 mod verify;
 

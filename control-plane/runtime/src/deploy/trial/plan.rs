@@ -1,0 +1,198 @@
+//! The steps of a trial, and its decisions. Pure.
+
+use super::report::{Entry, Verdict};
+use crate::cluster::{Cluster, ClusterFile};
+use crate::code::Code;
+use anyhow::Result;
+use camino::Utf8Path;
+use control_plane_aws::Group;
+use std::fmt;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Step {
+    Up,
+    Doctor,
+    Verify,
+    /// An `up` that gives the controllers a new launch template version.
+    Change,
+    Roll,
+    Pause,
+    Resume,
+    /// The cleanup, which follows whatever step came last.
+    Down,
+}
+
+pub(super) const STEPS: [Step; 10] = {
+    use Step::{Change, Doctor, Pause, Resume, Roll, Up, Verify};
+    [Up, Doctor, Verify, Change, Roll, Doctor, Pause, Resume, Doctor, Verify]
+};
+
+/// What the emulators cannot show, with the step that cannot pass unless it holds.
+pub(super) const ASSUMPTIONS: [(&str, Step); 6] = [
+    ("The quotas suffice, and Auto Scaling may use the default EBS key.", Step::Up),
+    ("Auto Scaling launches each controller with its fixed ENI, and this machine reaches the API.", Step::Up),
+    ("A new launch template version updates its group in place.", Step::Change),
+    ("A terminated controller's ENI is released, and its replacement gets it.", Step::Roll),
+    ("New controllers restore a paused cluster from its backups.", Step::Resume),
+    ("The CNI's interfaces detach during `down`.", Step::Down),
+];
+
+impl Step {
+    pub(super) fn command(self) -> &'static [&'static str] {
+        match self {
+            Self::Up | Self::Change => &["up", "--yes"],
+            Self::Doctor => &["doctor"],
+            Self::Verify => &["verify"],
+            Self::Roll => &["roll", "--force", "--yes"],
+            Self::Pause => &["pause", "--yes"],
+            Self::Resume => &["resume"],
+            Self::Down => &["down", "--delete-backups", "--yes"],
+        }
+    }
+}
+
+impl fmt::Display for Step {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let words: Vec<&str> = self.command().iter().copied().filter(|word| *word != "--yes").collect();
+        let remark = if *self == Self::Change { ", with 1 GiB more in `rootfs_size_gb`" } else { "" };
+        write!(f, "{}{remark}", words.join(" "))
+    }
+}
+
+/// The cleanup deletes backups and secrets, so a trial must be the one that creates them.
+pub(super) fn check_unused(existing: &[String], cluster: &Cluster) -> Result<()> {
+    if cluster.backup_replica.is_some() {
+        let error = Code::TrialRefused.error("a trial would leave the cluster's `backup_replica` behind");
+        return Err(error.hint("remove `backup_replica` from the cluster file").into());
+    }
+    if existing.is_empty() {
+        return Ok(());
+    }
+
+    let message = format!("a trial ends by deleting its cluster, but the account already has {}", existing.join(", "));
+    let hint =
+        "write a file for a new environment: `control-plane init --cluster trial --allow ADDRESS --file trial.yaml`";
+    Err(Code::TrialRefused.error(message).hint(hint).into())
+}
+
+pub(super) fn cost(cluster: &Cluster) -> String {
+    let workers: u32 = cluster.node_groups.iter().map(|group| u32::from(group.min_size)).sum();
+    format!(
+        "AWS charges until the cleanup ends. Controllers: {} of type {}. Workers: at least {workers}.\n\
+         For the file from `init --allow`, that is about $0.40 an hour at the list prices of us-east-1. Allow two hours.",
+        cluster.controller_count, cluster.instance_type
+    )
+}
+
+/// Returns the text of a cluster file whose controllers have another launch template.
+pub(super) fn with_new_launch_template(file: &ClusterFile, cluster: &Cluster) -> Result<String> {
+    let mut file = file.clone();
+    for selected in file.clusters.iter_mut().filter(|one| one.name == cluster.name) {
+        selected.rootfs_size_gb += 1;
+    }
+    Ok(serde_saphyr::to_string(&file)?)
+}
+
+pub(super) fn check_updated_in_place(before: &[Group], after: &[Group]) -> Result<()> {
+    let instance = |group: &Group| group.active().map(|instance| instance.id.clone());
+
+    for old in before {
+        let new = after.iter().find(|new| new.name == old.name);
+        let is_in_place = new.is_some_and(|new| instance(new) == instance(old) && new.is_outdated());
+        if !is_in_place {
+            let message = format!("group {} did not keep its instance as an outdated one", old.name);
+            return Err(Code::ClusterCheckFailed.error(message).into());
+        }
+    }
+    Ok(())
+}
+
+/// Returns the command's own result. A failed cleanup comes first, because it goes on costing money.
+pub(super) fn conclude(entries: &[Entry], cleanup: &[String], report: &Utf8Path) -> Result<()> {
+    let Some(Entry { step, verdict, .. }) = entries.iter().rfind(|entry| entry.verdict != Verdict::Passed) else {
+        return Ok(());
+    };
+
+    let error = if *step == Step::Down {
+        let message = format!("the cleanup failed, and AWS charges for what is left; {report} lists it");
+        Code::TeardownPending
+            .error(message)
+            .hint(format!("fix the cause, and run `control-plane {}`", cleanup.join(" ")))
+    } else if *verdict == Verdict::Interrupted {
+        let message = format!("the trial was interrupted during `{step}`; the cluster has been deleted");
+        Code::OperationInterrupted.error(message).hint("run `control-plane trial` again")
+    } else {
+        let message = format!("the trial failed at `{step}`; the cluster has been deleted");
+        Code::ClusterCheckFailed.error(message).hint(format!("read {report}, and attach it if you report a bug"))
+    };
+    Err(error.into())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cluster;
+    use control_plane_aws::GroupInstance;
+    use serde_json::json;
+    use std::time::Duration;
+
+    fn file(fields: &str) -> ClusterFile {
+        let text = format!("clusters: [{{name: a, service_cidr: 10.96.0.0/16, {fields}}}]");
+        cluster::from_text(&text, "file".into()).unwrap().0
+    }
+
+    #[test]
+    fn a_trial_needs_a_cluster_of_which_nothing_exists() {
+        let plain = file("").clusters.remove(0);
+        let mut replicated = plain.clone();
+        replicated.backup_replica = serde_json::from_value(json!({"region": "us-west-2"})).unwrap();
+
+        assert!(check_unused(&[], &plain).is_ok());
+        assert_eq!(Code::of(&check_unused(&["bucket b".into()], &plain).unwrap_err()), Code::TrialRefused);
+        assert_eq!(Code::of(&check_unused(&[], &replicated).unwrap_err()), Code::TrialRefused);
+    }
+
+    #[test]
+    fn the_changed_file_differs_only_in_the_volumes_size() {
+        let original = file("rootfs_size_gb: 40");
+        let text = with_new_launch_template(&original, &original.clusters[0]).unwrap();
+
+        let (changed, _) = cluster::from_text(&text, "changed".into()).unwrap();
+        assert_eq!(json!(changed), json!(file("rootfs_size_gb: 41")));
+    }
+
+    #[test]
+    fn an_update_is_in_place_if_the_same_instance_has_become_outdated() {
+        let group = |version: &str, id: &str| {
+            let instance =
+                GroupInstance { id: id.into(), template_version: Some("1".into()), ..GroupInstance::default() };
+            Group { template_version: Some(version.into()), instances: vec![instance], ..Group::default() }
+        };
+
+        for (after, expected) in [
+            (vec![group("2", "i-1")], true),
+            (vec![group("1", "i-1")], false),
+            (vec![group("2", "i-2")], false),
+            (vec![], false),
+        ] {
+            assert_eq!(check_updated_in_place(&[group("1", "i-1")], &after).is_ok(), expected, "{after:?}");
+        }
+    }
+
+    #[test]
+    fn a_failed_cleanup_is_reported_before_a_failed_step() {
+        use Verdict::{Failed, Interrupted, Passed};
+
+        for (up, down, expected) in [
+            (Passed, Passed, None),
+            (Failed, Passed, Some(Code::ClusterCheckFailed)),
+            (Interrupted, Passed, Some(Code::OperationInterrupted)),
+            (Interrupted, Failed, Some(Code::TeardownPending)),
+            (Passed, Failed, Some(Code::TeardownPending)),
+        ] {
+            let entry = |step, verdict| Entry { step, verdict, duration: Duration::ZERO, output: Vec::new() };
+            let result = conclude(&[entry(Step::Up, up), entry(Step::Down, down)], &[], "report".into());
+            assert_eq!(result.err().map(|error| Code::of(&error)), expected, "{up:?} {down:?}");
+        }
+    }
+}

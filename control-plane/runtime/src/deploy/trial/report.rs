@@ -1,0 +1,183 @@
+//! Renders a trial's report as Markdown that is safe to attach to a bug. Pure.
+
+use super::plan::{ASSUMPTIONS, STEPS, Step};
+use crate::deploy::deployed::Target;
+use std::time::Duration;
+
+/// How much of a failed step's output is kept, from its end.
+const MAX_LINES: usize = 60;
+const ACCOUNT_ID_LENGTH: usize = 12;
+const ACCESS_KEY_ID_LENGTH: usize = 20;
+/// That of a secret access key. Tokens and EC2's encoded denials are longer.
+const MIN_SECRET_LENGTH: usize = 40;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Verdict {
+    Passed,
+    Failed,
+    Interrupted,
+}
+
+pub(super) struct Entry {
+    pub(super) step: Step,
+    pub(super) verdict: Verdict,
+    pub(super) duration: Duration,
+    pub(super) output: Vec<String>,
+}
+
+pub(super) struct Report {
+    summary: String,
+    /// The operator's ARN, whose session name is often an email address.
+    caller: String,
+    pub(super) entries: Vec<Entry>,
+}
+
+impl Report {
+    pub(super) fn new(Target { cluster, names, caller_arn, .. }: &Target) -> Self {
+        let summary = format!(
+            "control-plane {} in {}. Controllers: {} of type {}. Node groups: {}.",
+            e2d_terminal::version::text(),
+            names.region,
+            cluster.controller_count,
+            cluster.instance_type,
+            cluster.node_groups.len()
+        );
+        Self { summary, caller: caller_arn.clone(), entries: Vec::new() }
+    }
+
+    pub(super) fn has_passed(&self, step: Step) -> bool {
+        self.entries.iter().any(|entry| entry.step == step && entry.verdict == Verdict::Passed)
+    }
+
+    pub(super) fn render(&self) -> String {
+        let mut lines = vec!["# control-plane trial".into(), String::new(), self.summary.clone()];
+        lines.extend(self.step_table());
+        lines.extend(self.assumption_table());
+        lines.extend(self.entries.iter().filter_map(output_section));
+
+        redact(&lines.join("\n").replace(&self.caller, "CALLER")) + "\n"
+    }
+
+    fn step_table(&self) -> Vec<String> {
+        let mut lines = vec!["\n| step | result | seconds |\n|---|---|---|".into()];
+
+        let mut entries = self.entries.iter().peekable();
+        for step in STEPS.into_iter().chain([Step::Down]) {
+            lines.push(match entries.next_if(|entry| entry.step == step) {
+                Some(entry) => format!("| {step} | {} | {} |", entry.verdict.name(), entry.duration.as_secs()),
+                None => format!("| {step} | not run | |"),
+            });
+        }
+        lines
+    }
+
+    fn assumption_table(&self) -> Vec<String> {
+        let mut lines = vec!["\n| assumption | confirmed |\n|---|---|".into()];
+
+        // The cleanup shows nothing about a cluster that never ran.
+        for (assumption, step) in ASSUMPTIONS {
+            let is_confirmed = self.has_passed(Step::Up) && self.has_passed(step);
+            lines.push(format!("| {assumption} | {} |", if is_confirmed { "yes" } else { "no" }));
+        }
+        lines.push(
+            "\nThe manual's page \"Verify control-plane in your AWS account\" lists those to confirm by hand.".into(),
+        );
+        lines
+    }
+}
+
+impl Verdict {
+    fn name(self) -> &'static str {
+        match self {
+            Self::Passed => "passed",
+            Self::Failed => "failed",
+            Self::Interrupted => "interrupted",
+        }
+    }
+}
+
+/// Checks are shown even if they pass, because some may have been skipped.
+fn output_section(Entry { step, verdict, output, .. }: &Entry) -> Option<String> {
+    let is_shown = *verdict != Verdict::Passed || matches!(step, Step::Doctor | Step::Verify);
+    let tail = &output[output.len().saturating_sub(MAX_LINES)..];
+
+    is_shown.then(|| format!("\n## {step}\n\n```text\n{}\n```", tail.join("\n")))
+}
+
+/// The commands print no secret of their own, but an error of AWS can quote one.
+fn redact(text: &str) -> String {
+    let text = replace_words(text, |c| c.is_ascii_alphanumeric() || "+/_-".contains(c), is_secret, "REDACTED");
+    let text = replace_words(&text, |c| c.is_ascii_alphanumeric(), is_access_key_id, "ACCESS_KEY_ID");
+    replace_words(&text, |c| c.is_ascii_digit(), |digits| digits.len() == ACCOUNT_ID_LENGTH, "ACCOUNT")
+}
+
+/// Tells random base64 from a long path or resource name by its many capitals.
+fn is_secret(word: &str) -> bool {
+    let capitals = word.chars().filter(char::is_ascii_uppercase).count();
+    word.len() >= MIN_SECRET_LENGTH && capitals * 5 >= word.len()
+}
+
+fn is_access_key_id(word: &str) -> bool {
+    word.len() == ACCESS_KEY_ID_LENGTH && (word.starts_with("AKIA") || word.starts_with("ASIA"))
+}
+
+/// A word is a longest run of characters that `is_part` accepts.
+fn replace_words(text: &str, is_part: fn(char) -> bool, is_match: fn(&str) -> bool, replacement: &str) -> String {
+    let mut result = String::new();
+    for piece in text.split_inclusive(|c| !is_part(c)) {
+        let word = piece.trim_end_matches(|c| !is_part(c));
+        result.push_str(if is_match(word) { replacement } else { word });
+        result.push_str(&piece[word.len()..]);
+    }
+    result
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn render(entries: &[(Step, Verdict, &str)]) -> String {
+        let entry = |&(step, verdict, line): &(Step, Verdict, &str)| Entry {
+            step,
+            verdict,
+            duration: Duration::from_secs(7),
+            output: vec![line.into()],
+        };
+        let caller = "arn:aws:sts::123456789012:assumed-role/admin/alice@example.com".into();
+        Report { summary: String::new(), caller, entries: entries.iter().map(entry).collect() }.render()
+    }
+
+    #[test]
+    fn identities_and_secrets_are_replaced_and_names_are_kept() {
+        let name = "/Infrastructure/acme-aws-us-east-1-shop-dev/k8s-controllers/test i-0123456789abcdef0 für";
+        for (line, expected) in [
+            ("User: arn:aws:sts::123456789012:assumed-role/admin/alice@example.com is not", "User: CALLER is not"),
+            (
+                "arn:aws:iam::210987654321:role/a in s3://dev-123456789012-a",
+                "arn:aws:iam::ACCOUNT:role/a in s3://dev-ACCOUNT-a",
+            ),
+            ("Credential=AKIAIOSFODNN7EXAMPLE/20260101", "Credential=ACCESS_KEY_ID/20260101"),
+            ("key wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY.", "key REDACTED."),
+            (name, name),
+        ] {
+            let report = render(&[(Step::Up, Verdict::Failed, line)]);
+            assert!(report.contains(&format!("\n{expected}\n")), "{report}");
+        }
+    }
+
+    #[test]
+    fn a_report_confirms_only_what_its_steps_have_shown() {
+        let passed = [(Step::Up, Verdict::Passed, "created"), (Step::Doctor, Verdict::Passed, "pass  stack")];
+        let report = render(
+            &[&passed[..], &[(Step::Verify, Verdict::Interrupted, ""), (Step::Down, Verdict::Passed, "")]].concat(),
+        );
+
+        assert!(report.contains("| doctor | passed | 7 |\n| verify | interrupted | 7 |\n| up, with"), "{report}");
+        assert!(report.contains("| verify | not run | |\n| down --delete-backups | passed | 7 |"), "{report}");
+        assert!(report.contains("pass  stack"), "{report}");
+        assert_eq!(report.matches("| yes |").count(), 3, "{report}");
+
+        let never_ran = render(&[(Step::Up, Verdict::Failed, ""), (Step::Down, Verdict::Passed, "")]);
+        assert_eq!(never_ran.matches("| no |").count(), ASSUMPTIONS.len(), "{never_ran}");
+    }
+}
