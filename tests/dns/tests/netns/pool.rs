@@ -119,6 +119,26 @@ mod slow {
         })
     }
 
+    #[test]
+    fn an_advertiser_takes_a_new_key_without_a_restart() -> Result<()> {
+        Testbed::run("new-key", &binary()?, |testbed| {
+            let [old, new] = ["old", "new"].map(|name| PoolKey::derive(name).to_string());
+            testbed.write(KEY_FILE, &new)?;
+            testbed.write("advertiser.key", &old)?;
+            let _server = testbed.server(1, "")?;
+            let config = json!({"key_file": "advertiser.key", "services": [healthy("db")]});
+            let advertiser = testbed.advertiser(11, config)?;
+            wait_for_log(&advertiser, "PoolKeyMismatch")?;
+
+            testbed.write("advertiser.key", &new)?;
+            wait_for_instances(1, "db", &[11])?;
+
+            testbed.write("advertiser.key", "damaged")?;
+            wait_for_log(&advertiser, "keeping the previous one")?;
+            wait_for_instances(1, "db", &[11])
+        })
+    }
+
     /// A DNS forwarder tries the next server after SERVFAIL, but trusts NXDOMAIN.
     #[test]
     fn isolated_server_returns_servfail_instead_of_nxdomain() -> Result<()> {
