@@ -22,19 +22,18 @@ mod pool;
 mod reconcile;
 mod renewal;
 mod signals;
+mod veto;
 
 pub(crate) use context::prepare_scratch_dir;
 pub use context::prepare_state_dir;
 
 use crate::admin;
-use crate::admin::request::{Operation, RequestError};
 use crate::code::Code;
 use crate::config::{Config, MetricsTransport, Network, RunConfig};
-use crate::engine::{Etcd as _, bucket_rules};
+use crate::engine::Etcd as _;
 use crate::node::disk::{files, mount};
 use crate::status::http;
 use context::Context;
-use e2d_core::operator::RequestKind;
 use e2d_terminal::exit::{Exit, Failure};
 use event::Event;
 use reconcile::{LoopExit, Reconciler};
@@ -282,30 +281,10 @@ async fn forward_requests(
     events: mpsc::Sender<Event>,
 ) {
     while let Some(request) = requests.recv().await {
-        if let Some(refusal) = veto(&context, &request.order).await {
+        if let Some(refusal) = veto::check(&context, &request.order).await {
             let _ = request.answer.send(Err(refusal));
         } else if events.send(Event::Request(request)).await.is_err() {
             return;
         }
-    }
-}
-
-async fn veto(context: &Context, operation: &Operation) -> Option<RequestError> {
-    match operation {
-        Operation::End { will: RequestKind::Pause, force: false, .. } => {
-            let engine = context.engine.as_ref()?;
-            if let Some(why) = crate::status::space::veto_pause(&context.data_dir, &engine.scratch_dir) {
-                return Some(RequestError::Refused(why).with_reason(e2d_core::base::code::Code::InsufficientDiskSpace));
-            }
-
-            let why = bucket_rules::veto_pause(engine).await?;
-            Some(RequestError::Refused(why).with_reason(Code::LifecycleRuleDangerous))
-        }
-        // The other members only look lost from here.
-        Operation::End { will: RequestKind::Recover, .. } => {
-            let why = context.degraded.messages(Code::AddressLost).pop()?;
-            Some(RequestError::Refused(why).with_reason(Code::AddressLost))
-        }
-        _ => None,
     }
 }

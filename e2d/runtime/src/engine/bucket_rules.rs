@@ -28,13 +28,10 @@ pub(crate) async fn watch(engine: Arc<Engine>) {
     }
 }
 
-/// Returns the reason to refuse a pause, if a lifecycle rule could delete the backups.
-pub(crate) async fn veto_pause(engine: &Engine) -> Option<String> {
+/// Reads the rules again, and describes each one that could delete the backups.
+pub(crate) async fn dangers(engine: &Engine) -> Vec<String> {
     check(engine).await;
-    let dangers = engine.degraded.messages(Code::LifecycleRuleDangerous);
-    (!dangers.is_empty()).then(|| {
-        format!("the paused cluster could lose its backups: {}; to pause anyway, add --force", dangers.join("; "))
-    })
+    engine.degraded.messages(Code::LifecycleRuleDangerous)
 }
 
 /// Updates the degraded conditions, and returns whether the rules are known to be safe, or are not checked.

@@ -131,12 +131,6 @@ pub fn drill_bytes(dir: &Utf8Path, size: Option<DatabaseSize>) -> u64 {
     size.and_then(|size| Work::Drill.measure(dir, size.into())).map_or(0, |need| need.needed_bytes)
 }
 
-/// Returns why a pause would stop etcd, and then fail to verify its final snapshot on this node.
-pub(crate) fn veto_pause(data_dir: &Utf8Path, scratch_dir: &Utf8Path) -> Option<String> {
-    let need = Work::Snapshot.measure(scratch_dir, Database::on_disk(data_dir)).filter(|need| !need.is_met())?;
-    Some(format!("{}; free some, or add --force to stop etcd anyway", need.describe()))
-}
-
 impl FileSystem {
     /// A directory that does not exist yet will be on the file system of its nearest ancestor.
     fn of(dir: &Utf8Path) -> Option<Self> {
