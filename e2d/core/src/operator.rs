@@ -151,7 +151,17 @@ pub fn remove(world: &World, member: MemberId, by: &str) -> Result<Evidence<Remo
 pub fn defragment(world: &World, member: MemberId) -> Result<Action, RequestRefusedError> {
     let members = require_leader(world)?;
     let listed = members.iter().find(|listed| listed.id == member).ok_or(RequestRefusedError::NoMember(member))?;
+
+    // The other obstacles may clear by themselves, so they must not hide this one.
+    maintenance::check_disk_space(world, listed).map_err(RequestRefusedError::Unsafe)?;
     maintenance::defragment(world, members, listed, true).map_err(RequestRefusedError::Unsafe)
+}
+
+/// Returns whether [`defragment`] refuses `member` because its disk is too full.
+#[must_use]
+pub fn lacks_space_to_defragment(world: &World, member: MemberId) -> bool {
+    let mut members = world.members().into_iter().flatten();
+    members.any(|listed| listed.id == member && maintenance::lacks_disk_space(world, listed))
 }
 
 /// Checks whether this node may take a snapshot now.

@@ -78,6 +78,8 @@ pub struct NodeDetails {
     pub(crate) trust: Option<Trust>,
     /// Whether the data disk cannot hold the copy of the database that a defragmentation writes.
     pub lacks_space_to_defragment: bool,
+    /// Whether the node leads, and cannot clear a NOSPACE alarm because the current keys fill the quota.
+    pub sees_quota_exceeded: bool,
 }
 
 impl NodeDetails {

@@ -321,6 +321,21 @@ fn nospace_alarm_is_disarmed_if_the_database_is_below_quota() {
     );
 }
 
+#[test]
+fn nospace_alarm_that_follows_a_defragmentation_is_not_disarmed_by_its_measurement() {
+    for full in 1..=3 {
+        let mut world = healthy_leader(3);
+        world.on_defragmented(member(&world, full), Defragmented { took: Duration::from_secs(1), left: SMALL });
+
+        advance(&mut world, Duration::from_secs(2));
+        set_size(&mut world, full, USED_UP);
+        world.etcd.full = [member(&world, full)].into();
+
+        let verdict = nospace::consider(&world);
+        assert!(matches!(verdict, Verdict::Act(Action::Compact { .. })), "member {full}: {verdict:?}");
+    }
+}
+
 const LARGE_DATABASES: &[Situation] = &[large_databases];
 
 proptest! {

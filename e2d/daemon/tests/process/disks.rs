@@ -300,6 +300,31 @@ mod slow {
         Ok(())
     }
 
+    /// S21: only the leader plans the recovery from NOSPACE, so the others learn from it that an operator must act.
+    #[test]
+    fn every_node_reports_that_the_keys_fill_the_quota() -> Result<()> {
+        let mut cluster = Cluster::new("quota", EtcdVersion::V3_6, 3)?;
+        cluster.serve_with(&["--etcd-quota-bytes", "16MiB"])?;
+        let leader = cluster.leader()?;
+
+        let (value, mut keys) = ("v".repeat(100_000), 0);
+        wait_for(WAIT_TIMEOUT * 2, "the keys to fill the quota", || -> Result<()> {
+            // Also fill any space that e2d has reclaimed meanwhile.
+            while cluster.etcdctl(leader, &["put", &format!("bulk{keys}"), &value]).is_ok() {
+                keys += 1;
+            }
+            let health = &cluster.status(leader)?["health"];
+            ensure!(health["reason"] == "QuotaExceeded", "{health}");
+            Ok(())
+        })?;
+
+        for n in 0..3 {
+            cluster.wait_health(n, "unavailable: QuotaExceeded")?;
+        }
+        let because = "the test fills the quota";
+        cluster.finish(&base_log_gate().allow("NoSpaceAlarm", because).allow("QuotaExceeded", because))
+    }
+
     /// S13 S21: a snapshot taken during a NOSPACE alarm can be restored. The restored alarm would keep the epoch from going
     /// live, so e2d disarms it and logs that.
     #[test]

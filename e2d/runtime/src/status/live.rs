@@ -198,6 +198,12 @@ fn waits(world: &World, blocked: &[Blocked]) -> Vec<(String, Condition)> {
         waits.push(wait("termination", delay.code(), delay.to_string()));
     }
 
+    let is_quota_exceeded = world.live_peer_details().any(|(_, details)| details.sees_quota_exceeded);
+    if is_quota_exceeded && !world.etcd.full.is_empty() {
+        let why = "etcd rejects writes (NOSPACE): the leader has found that the current keys fill the quota";
+        waits.push(wait("nospace", Code::QuotaExceeded, why.to_owned()));
+    }
+
     if let Some(message) = halted_upgrade(world) {
         waits.push(wait("upgrade", Code::UpgradeHalted, message));
     }

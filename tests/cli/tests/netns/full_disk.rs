@@ -7,6 +7,7 @@ use e2d_testkit::{EtcdVersion, Process, wait_for, wait_for_text};
 use e2d_tests_cli::CommandOutput;
 use serde_json::Value;
 use std::io::Write as _;
+use std::time::{Duration, Instant};
 
 /// A verified snapshot, in the JSON of `e2d snapshot list`.
 const VERIFIED: &str = r#""state": "verified""#;
@@ -207,7 +208,9 @@ fn defragmentation_and_pause_that_do_not_fit_are_refused() -> Result<()> {
     wait_for_status("the next snapshot needs")?;
     wait_for_status("the next defragmentation needs")?;
 
+    let started = Instant::now();
     let defrag = e2d(&["defrag"])?;
+    ensure!(started.elapsed() < Duration::from_secs(20), "the refusal waited for the disk to clear by itself");
     ensure!(defrag.code != 0, "{defrag:#?}");
     ensure!(defrag.stderr.contains("too little free disk space"), "{defrag:#?}");
 

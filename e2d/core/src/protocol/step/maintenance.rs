@@ -31,16 +31,25 @@ fn own_member(world: &World) -> Option<MemberId> {
 /// Returns a member's database size: as reported, or as measured by a defragmentation that just finished.
 #[must_use]
 pub fn database_size(world: &World, member: &Member) -> Option<DatabaseSize> {
-    if let Some(last) = world.upkeep.defragmented.get(&member.id) {
-        let is_recent = world.now.since(last.at) < REPORT_DELAY;
-        // Once NOSPACE is disarmed, writes can fill the database again.
-        let have_writes_resumed = world.upkeep.lifted_at.is_some_and(|disarmed| disarmed >= last.at);
-        if is_recent && !have_writes_resumed {
-            return Some(last.value.left);
-        }
+    let is_local = Some(member.id) == own_member(world);
+    let reported = if is_local { world.space() } else { state_of(world, member).and_then(|state| state.space) };
+
+    let Some(last) = world.upkeep.defragmented.get(&member.id) else { return reported };
+    let is_recent = world.now.since(last.at) < REPORT_DELAY;
+    // Once NOSPACE is disarmed, writes can fill the database again.
+    let have_writes_resumed = world.upkeep.lifted_at.is_some_and(|disarmed| disarmed >= last.at);
+    if !is_recent || have_writes_resumed {
+        return reported;
     }
 
-    if Some(member.id) == own_member(world) { world.space() } else { state_of(world, member)?.space }
+    // A recovery begins with a compaction. Writes that followed an earlier defragmentation may have raised the alarm.
+    let is_part_of_recovery = world.upkeep.compacted.as_ref().is_some_and(|compacted| compacted.at <= last.at);
+    let may_predate_alarm = !world.etcd.full.is_empty() && !is_part_of_recovery;
+    let measured = last.value.left;
+    if may_predate_alarm {
+        return reported.map(|reported| std::cmp::max_by_key(reported, measured, |size| size.file_bytes));
+    }
+    Some(measured)
 }
 
 fn state_of<'a>(world: &'a World, member: &Member) -> Option<&'a NodeState> {
@@ -54,6 +63,14 @@ pub(crate) fn lacks_disk_space(world: &World, member: &Member) -> bool {
     let details =
         if is_local { Some(world.local_details()) } else { member.node().and_then(|node| world.peer_details(node)) };
     details.is_some_and(|details| details.lacks_space_to_defragment)
+}
+
+pub(crate) fn check_disk_space(world: &World, member: &Member) -> Result<(), Reason> {
+    if lacks_disk_space(world, member) {
+        let because = "has too little free disk space for a copy of its data; see `e2d status` there".to_owned();
+        return Err(Reason::NotDefragmented { member: member.id, because });
+    }
+    Ok(())
 }
 
 /// Plans the defragmentation of `member`, or returns why it must wait. Runs on the leader.
@@ -91,10 +108,7 @@ pub(crate) fn defragment(
         return Err(Reason::NotDefragmented { member: member.id, because: "is taking a snapshot".to_owned() });
     }
 
-    if lacks_disk_space(world, member) {
-        let because = "has too little free disk space for a copy of its data; see `e2d status` there".to_owned();
-        return Err(Reason::NotDefragmented { member: member.id, because });
-    }
+    check_disk_space(world, member)?;
 
     let new_leader = if is_local && transfer_leadership { health::transfer_target(world, members) } else { None };
     Ok(Action::Defragment { member: member.id, url, heir: new_leader })

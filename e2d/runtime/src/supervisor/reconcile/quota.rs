@@ -86,7 +86,7 @@ impl Reconciler {
         self.numbers_mut().defragmentation = Some(done.took);
     }
 
-    /// Logs an error once when defragmentation cannot free enough space.
+    /// Logs an error once when defragmentation cannot free enough space, and tells the other nodes.
     pub(super) fn log_quota_exceeded(&mut self, report: &Report) {
         let exhausted = report.lines.iter().find_map(|line| match &line.verdict {
             Verdict::Wait(reason @ Reason::QuotaUsedUp { .. }) => Some(reason),
@@ -100,5 +100,6 @@ impl Reconciler {
             );
         }
         self.forecast.is_quota_exhausted = exhausted.is_some();
+        self.world.local_details_mut().sees_quota_exceeded = exhausted.is_some();
     }
 }

@@ -82,6 +82,14 @@ fn needs_store(operation: &Operation) -> bool {
     )
 }
 
+/// A full disk does not clear by itself, so that wait is only for the report of space that was just freed.
+fn settle_timeout(world: &World, operation: &Operation) -> Duration {
+    match operation {
+        Operation::Defragment(member) if operator::lacks_space_to_defragment(world, *member) => GOSSIP_DELAY,
+        _ => SETTLE_TIMEOUT,
+    }
+}
+
 fn request_error(refused: &RequestRefusedError) -> RequestError {
     let error = match refused {
         RequestRefusedError::NoMember(_) => RequestError::NotFound(refused.to_string()),
@@ -369,7 +377,7 @@ impl Reconciler {
             }
             // Defragmenting is not safe yet, for example while the previously defragmented member catches up.
             Err(RequestRefusedError::Unsafe(Reason::NotDefragmented { .. }))
-                if self.world.now.since(*since) < SETTLE_TIMEOUT =>
+                if self.world.now.since(*since) < settle_timeout(&self.world, &request.order) =>
             {
                 let since = *since;
                 self.enqueue(waiting.request, since);
