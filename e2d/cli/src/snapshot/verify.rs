@@ -88,12 +88,15 @@ pub(super) async fn verify(
             let target = drill_target(catalog, item, reaches).await?.max(database.revision);
             let report = drill::restore(catalog, snapshot, target, site).await?;
 
-            // Don't record a failure that is due to the gap: restores would then skip this intact snapshot.
+            // Don't record a failure that may be due to a delta, if restores would then skip this intact snapshot for
+            // good: only a running cluster replaces it.
             let is_beyond_gap = target > reaches.max(database.revision);
+            let is_irreplaceable = target > database.revision && report.uncompared.is_some();
             // An agent records only its scheduled drills, which check that the binaries suit the cluster.
             if let Some(identity) = identity
                 && recorded
                 && !is_beyond_gap
+                && !is_irreplaceable
             {
                 record_drill(catalog, snapshot, &report, identity.node).await;
             }
@@ -103,12 +106,23 @@ pub(super) async fn verify(
     };
     print(&render_result(item, &outcome, report.as_ref(), recorded, format)?)?;
 
-    let (error, code) = match (outcome, report.map(|report| report.result)) {
-        (Outcome::Damaged { .. }, _) => (VerifyError::Damaged(short_id(snapshot)), CoreCode::SnapshotDamaged),
-        (_, Some(DrillResult::Failed { .. })) => (VerifyError::DrillFailed(short_id(snapshot)), CoreCode::DrillFailed),
+    let id = short_id(snapshot);
+    let replace = "choose another snapshot from `e2d snapshot list`, or take a new one with `e2d snapshot save`";
+    let (error, code, hint) = match (outcome, report) {
+        (Outcome::Damaged { .. }, _) => (VerifyError::Damaged(id), CoreCode::SnapshotDamaged, replace.to_owned()),
+        (Outcome::Sound(database), Some(DrillReport { revision, result: DrillResult::Failed { .. }, .. })) => {
+            let hint = if revision > database.revision {
+                format!(
+                    "a delta may be at fault; take a new snapshot with `e2d snapshot save`, or test this one alone \
+                     with `e2d snapshot verify {id} --drill`"
+                )
+            } else {
+                replace.to_owned()
+            };
+            (VerifyError::DrillFailed(id), CoreCode::DrillFailed, hint)
+        }
         _ => return Ok(()),
     };
-    let hint = "choose another snapshot from `e2d snapshot list`, or take a new one with `e2d snapshot save`";
     Err(Failure::failed_with_hint(error, hint).reason(code))
 }
 

@@ -157,6 +157,30 @@ fn interrupted_drill_leaves_no_database_copy() -> Result<()> {
     cluster.finish(&base_log_gate())
 }
 
+/// S15: nothing would replace the snapshot, so a damaged delta must not keep a restore from using it.
+#[test]
+fn drill_that_fails_on_a_delta_without_a_cluster_leaves_the_snapshot_verified() -> Result<()> {
+    let mut cluster = Cluster::new("damaged-delta", EtcdVersion::V3_6, 1)?;
+    cluster.serve_with(&["--drill-interval", "0"])?;
+    cluster.wait_status(0, "the first snapshot", is_complete)?;
+    cluster.etcdctl(0, &["put", "k", "v"])?;
+    cluster.wait_status(0, "the write to be backed up", |status| is_complete(status) && status["revision"] == 2)?;
+    ensure!(cluster.stop(0)?.success());
+
+    let store = cluster.path("store");
+    let damage = format!("find {store}/segments -type f -exec truncate --size 20 {{}} +");
+    e2d_testkit::run_command(std::process::Command::new("sh").args(["-c", &damage]))?;
+
+    let (url, bin_dir) = (format!("file://{store}/"), cluster.bin_dir().to_string());
+    let drill = ["snapshot", "verify", "--drill", "--snapshot-url", &url, "--etcd-bin-dir", &bin_dir];
+    let drilled = cluster.run(0, &drill)?;
+    ensure!(String::from_utf8_lossy(&drilled.stderr).contains("DrillFailed"), "{drilled:?}");
+
+    let list = cluster.run_ok(0, &["snapshot", "list", "--output", "json", "--snapshot-url", &url])?;
+    ensure!(serde_json::from_str::<Value>(&list)?[0]["state"] == "verified", "{list}");
+    cluster.finish(&base_log_gate())
+}
+
 mod slow {
     use super::*;
 
