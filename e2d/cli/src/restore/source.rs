@@ -210,6 +210,9 @@ impl Selector {
         let snapshots: Vec<ListedSnapshot> =
             catalog.contents.archives.iter().filter(|listed| fits(listed)).cloned().collect();
         if snapshots.is_empty() {
+            // A snapshot that cannot be opened may be the one that fits.
+            catalog.require_readable()?;
+
             let error = match (self.revision, self.at) {
                 (Some(revision), _) => SourceError::Revision { store: store(), revision },
                 (None, at) => SourceError::Instant { store: store(), at: at.unwrap_or_default().min(Timestamp::now()) },

@@ -33,6 +33,10 @@ const MAX_CANDIDATES: usize = 10;
 /// Length of an abbreviated snapshot ID.
 pub(crate) const SHOWN_DIGITS: usize = 12;
 
+const UNREADABLE_HINT: &str = "some snapshots are unreadable; if they are encrypted, pass their key with \
+    --snapshot-key-file, --snapshot-passphrase-file or --snapshot-kms-key; if you did, it is the wrong key \
+    (docs/runbooks/wrong-key.md)";
+
 /// An open backup store and its contents.
 pub(crate) struct Catalog {
     /// The store, with download progress reporting.
@@ -264,6 +268,15 @@ impl Catalog {
         Err(failure.reason(StatusCode::BranchRecordMissing))
     }
 
+    /// Fails if the store has snapshots that the master keys do not open, or that this version cannot parse.
+    pub(crate) fn require_readable(&self) -> Result<(), Failure> {
+        let Some(unreadable) = self.contents.unreadable.iter().rfind(|snapshot| !snapshot.has_lost_its_key()) else {
+            return Ok(());
+        };
+        note(&format!("skipping {}: {}", unreadable.name, unreadable.reason));
+        Err(none_verified(self.store.describe(), UNREADABLE_HINT))
+    }
+
     /// Checks whether a restore from the latest usable snapshot would leave out later backups.
     pub(crate) async fn gap_after(&self, latest: &ListedSnapshot) -> Result<Option<Gap>, Failure> {
         find_gap(&*self.store, &self.keys, &self.contents, self.lineage()?, latest).await.map_err(unreadable)
@@ -345,6 +358,7 @@ impl Catalog {
     ) -> Result<&'a ListedSnapshot, Failure> {
         let store = || self.store.describe();
         let Some(wanted) = wanted else {
+            self.require_readable()?;
             return Err(none_verified(store(), "take a snapshot with `e2d snapshot save`"));
         };
         let Choice { chosen, passed_over } = choose(contents, &wanted);
@@ -354,8 +368,7 @@ impl Catalog {
         let hint = if self.contents.unreadable.is_empty() {
             "pass an ID from `e2d snapshot list`, or run `e2d snapshot verify ID` on a node"
         } else {
-            "some snapshots are unreadable; if they are encrypted, pass their key with --snapshot-key-file, \
-             --snapshot-passphrase-file or --snapshot-kms-key; if you did, it is the wrong key (docs/runbooks/wrong-key.md)"
+            UNREADABLE_HINT
         };
         chosen.ok_or_else(|| none_verified(store(), hint))
     }

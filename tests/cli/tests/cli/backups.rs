@@ -221,6 +221,19 @@ fn etcd_tools_accept_an_export() -> anyhow::Result<()> {
     Ok(())
 }
 
+#[test]
+fn export_of_any_point_without_the_key_asks_for_the_key() {
+    let key = FileKey::new(&std::array::from_fn::<u8, 32, _>(|n| n as u8));
+    let store = StoreFixture::new().with_keys(Keys::new(vec![Arc::new(key)]));
+    store.write_verified(1, 1);
+
+    for point in [&["latest"][..], &["--at", "now"], &["--at", "1 minute ago"], &["--revision", "14"]] {
+        let output = e2d(&store, &[&["export", "--to", "out.db"], point].concat());
+
+        assert_error(&output, 1, "NoVerifiedSnapshot", "--snapshot-key-file");
+    }
+}
+
 /// S2: an unreadable store is not treated as empty.
 #[test]
 fn missing_store_is_an_error_not_an_empty_list() {
