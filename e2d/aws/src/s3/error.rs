@@ -102,8 +102,9 @@ where
     // There is no HTTP response. A request that the SDK never sent, as for lack of credentials, counts as denied.
     let Some(status) = status(&error) else {
         let never_sent = was_never_sent(&error);
-        let source =
-            summarize_missing_credentials(&e2d_support::error::chain(&error)).map_or_else(|| error.into(), Into::into);
+        let profile = e2d_aws_http::variable("AWS_PROFILE");
+        let summary = summarize_missing_credentials(&e2d_support::error::chain(&error), profile.as_deref());
+        let source = summary.map_or_else(|| error.into(), Into::into);
         return if never_sent { StoreError::Denied { object, source } } else { transient(object, source) };
     };
 
@@ -134,13 +135,17 @@ where
 }
 
 /// Shortens the SDK's report on each of its credential providers. Any other text is left to the caller.
-fn summarize_missing_credentials(report: &str) -> Option<String> {
+fn summarize_missing_credentials(report: &str, selected_profile: Option<&str>) -> Option<String> {
     let (_, providers) = report.split_once("no credentials found in chain")?;
 
     // Only the profile's reason, such as a misspelled name, is useful.
     let profile = providers.lines().find_map(|line| line.trim().strip_prefix("Profile: ")?.split(": ").nth(1));
     let cause = profile.map_or_default(|cause| format!(" ({cause})"));
-    Some(format!("no AWS credentials{cause}; set AWS_PROFILE or AWS_ACCESS_KEY_ID, or use an instance role"))
+    let fix = match selected_profile {
+        Some(name) => format!("AWS_PROFILE is {name:?}, so check that `aws configure list-profiles` shows it"),
+        None => "set AWS_PROFILE or AWS_ACCESS_KEY_ID, or use an instance role".to_owned(),
+    };
+    Some(format!("no AWS credentials{cause}; {fix}"))
 }
 
 #[cfg(test)]

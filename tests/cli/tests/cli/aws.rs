@@ -47,6 +47,18 @@ fn an_alias_is_granted_by_condition_and_an_old_key_only_decrypts() {
 }
 
 #[test]
+fn a_profile_that_does_not_exist_is_named() {
+    let directory = scratch();
+    let list = Run::new(directory.path(), ["snapshot", "list", "--snapshot-url", "s3://backups/"]);
+
+    let list = list.env("HOME", directory.path()).env("AWS_ENDPOINT_URL", "http://127.0.0.1:1");
+    let output = list.env("AWS_PROFILE", "prdo").output();
+
+    assert!(output.failed(1, "StoreAccessDenied"), "{output:#?}");
+    assert!(output.stderr.contains("prdo"), "{output:#?}");
+}
+
+#[test]
 fn doctor_gives_a_fix_for_each_failure_and_leaves_nothing_behind() {
     let directory = scratch();
     let line = "doctor -o json --peer-discovery aws-autoscaling-group --snapshot-url file:///nonexistent/ --snapshot-key-file absent";

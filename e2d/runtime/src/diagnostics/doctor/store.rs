@@ -113,7 +113,7 @@ pub(super) async fn check_access(
     match &access.url {
         Location::None => false,
         Location::Directory(path) => directory(checks, site, path),
-        Location::S3(name) => bucket(checks, &store::bucket(access, name), lifecycle).await,
+        Location::S3(name) => bucket(checks, &store::bucket(access, name), access, lifecycle).await,
         Location::Cloud(url) => cloud(checks, &store::cloud(access, url), url).await,
     }
 }
@@ -149,7 +149,7 @@ fn write_probe(directory: &Utf8Path) -> io::Result<()> {
 }
 
 /// Returns whether all object permissions are granted.
-async fn bucket(checks: &mut Checks, store: &S3Store, mode: Option<RuleMode>) -> bool {
+async fn bucket(checks: &mut Checks, store: &S3Store, access: &StoreAccess, mode: Option<RuleMode>) -> bool {
     let permissions = store.check_permissions().await;
     let is_allowed = permissions.iter().all(|(_, result)| result.is_ok());
     for (action, result) in permissions {
@@ -162,7 +162,7 @@ async fn bucket(checks: &mut Checks, store: &S3Store, mode: Option<RuleMode>) ->
 
         // No policy helps with wrong credentials.
         let remedy = result.as_ref().err().and_then(store::remedy::of);
-        let fix = remedy.map_or_else(|| grant(action), str::to_owned);
+        let fix = remedy.map_or_else(|| denial_fix(action, access), str::to_owned);
         checks.result(action, result.map(|()| "allowed"), &fix);
     }
     if is_allowed {
@@ -174,6 +174,20 @@ async fn bucket(checks: &mut Checks, store: &S3Store, mode: Option<RuleMode>) ->
         None => checks.ok(LIFECYCLE_RULES, format!("not checked, because of --snapshot-lifecycle off; {OWN_CHECK}")),
     }
     is_allowed
+}
+
+/// S3 gives the same answer to an upload that lacks the encryption headers that the bucket's policy requires.
+fn denial_fix(action: &str, access: &StoreAccess) -> String {
+    let grant = grant(action);
+    if action != "s3:PutObject" {
+        return grant;
+    }
+
+    let flag = if access.is_primary { "--snapshot-sse" } else { "--snapshot-replica-sse" };
+    match &access.sse {
+        None => format!("{grant}; if the bucket's policy requires server-side encryption, set {flag}"),
+        Some(sse) => format!("{grant}; also check that the bucket's policy accepts {flag} {sse}"),
+    }
 }
 
 /// Returns whether all permissions are granted.
@@ -224,5 +238,22 @@ async fn lifecycle_rules(checks: &mut Checks, store: &S3Store, mode: RuleMode) {
         let action = "s3:PutLifecycleConfiguration";
         let fix = format!("set --snapshot-lifecycle check, or {}", grant(action));
         checks.result(action, store.check_lifecycle_write().await.map(|()| "allowed"), &fix);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::config::{self, RawConfig};
+
+    #[test]
+    fn only_a_denied_upload_suggests_server_side_encryption() {
+        let given = RawConfig::new([("snapshot-url".into(), "s3://backups/".into())], []);
+        let primary = config::parse_site(&given).unwrap().store_access();
+        let replica = StoreAccess { is_primary: false, ..primary.clone() };
+
+        assert!(denial_fix("s3:PutObject", &primary).ends_with("--snapshot-sse"));
+        assert!(denial_fix("s3:PutObject", &replica).ends_with("--snapshot-replica-sse"));
+        assert_eq!(denial_fix("s3:GetObject", &primary), grant("s3:GetObject"));
     }
 }
