@@ -3,7 +3,7 @@
 //! The local daemon writes the request to the backup store, and every node executes it. The progress shown is the local
 //! node's view.
 
-use super::code::RunCode;
+use super::code::{CoreCode, RunCode};
 use super::exit::Failure;
 use super::output::{Format, json, note, print};
 use super::progress::Progress;
@@ -23,6 +23,10 @@ use std::time::{Duration, Instant};
 /// How long a pause waits for the replica, and for one that this node cannot copy to.
 const REPLICA_TIMEOUT: Duration = Duration::from_mins(10);
 const FAILING_REPLICA_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The members stop and start at slightly different times. Only after this long is their lack of quorum a problem.
+const START_TIMEOUT: Duration = Duration::from_secs(20);
+const STARTING: &str = "waiting for the other members";
 
 /// Flags that control how a request is followed.
 #[derive(Debug, Clone, Args)]
@@ -95,6 +99,7 @@ pub(super) async fn follow(
 ) -> Result<(), Failure> {
     let is_pause = kind == Will::Pause;
     let mut progress = Progress::start();
+    let mut quorum_lost_at = None;
 
     loop {
         let status = rpc::status(socket).await?;
@@ -124,16 +129,23 @@ pub(super) async fn follow(
         let step = status.waiting.first().map(|wait| &wait.reason).or(status.acts.first());
         // Actions start with the name of the planner's decision, which means nothing to the caller.
         let action = status.acts.first().and_then(|line| line.split_once(": ")).map(|(_, action)| action);
-        let detail = render::waits(&status).first().map(String::as_str).or(action).map(|line| format!("; {line}"));
+        quorum_lost_at = lacks_quorum(&status).then(|| quorum_lost_at.unwrap_or_else(Instant::now));
+        let is_starting = quorum_lost_at.is_some_and(|at| at.elapsed() < START_TIMEOUT);
+        let wait = if is_starting { Some(STARTING.to_owned()) } else { render::waits(&status).into_iter().next() };
+        let detail = wait.as_deref().or(action).map(|line| format!("; {line}"));
         let message = format!("epoch {epoch} is {state}{}", detail.unwrap_or_default());
 
         // The key identifies the step, so that a countdown in `message` is not reported as a new one.
-        let step_key = format!("{epoch} {state} {step:?}");
+        let step_key = format!("{epoch} {state} {step:?} {is_starting}");
         let has_time_left = progress.wait_to_poll(&step_key, &message, timeout).await;
         if !has_time_left {
             return Err(rpc::timed_out(timeout, &message));
         }
     }
+}
+
+fn lacks_quorum(status: &StatusReply) -> bool {
+    status.waiting.first().is_some_and(|wait| wait.reason == CoreCode::QuorumLost.to_string())
 }
 
 /// Waits until the replica has the paused cluster's snapshot. The pause has succeeded either way, so it only warns.
