@@ -54,11 +54,7 @@ impl Api {
             other => Error::new(Code::AddonAccessDenied, other),
         };
 
-        let file = match &connection.kubeconfig {
-            Some(path) => Kubeconfig::read_from(path),
-            None => Kubeconfig::read(),
-        };
-        let file = file.map_err(kubeconfig_error)?;
+        let file = crate::kubeconfig::read(connection.kubeconfig.as_deref()).map_err(kubeconfig_error)?;
 
         // Pin the context, so that helm uses the same cluster even if the current context changes meanwhile.
         connection.context = connection.context.or_else(|| file.current_context.clone());

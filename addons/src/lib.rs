@@ -24,6 +24,7 @@ mod error;
 mod helm;
 mod input;
 mod inventory;
+pub mod kubeconfig;
 mod object;
 mod observe;
 mod patch;

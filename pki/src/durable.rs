@@ -4,6 +4,7 @@ pub use e2d_support::durable::{Owner, write};
 pub(crate) use e2d_support::durable::{create, lock, parent_dir, rename};
 
 use camino::{Utf8Path, Utf8PathBuf};
+use e2d_support::input;
 use std::fs::File;
 use std::io::{self, Read};
 use std::os::unix::fs::MetadataExt;
@@ -19,13 +20,13 @@ pub(crate) const PUBLIC_MODE: u32 = 0o644;
 
 #[derive(Debug, thiserror::Error)]
 pub enum ReadError {
-    #[error("{0} does not exist")]
+    #[error("{} does not exist", input::display(.0))]
     Missing(Utf8PathBuf),
     #[error("{0} is not a regular file")]
     NotAFile(Utf8PathBuf),
     #[error("{0} is larger than {MAX_FILE_BYTES} bytes")]
     TooLarge(Utf8PathBuf),
-    #[error("cannot read {path}")]
+    #[error("cannot read {}", input::display(path))]
     Io { path: Utf8PathBuf, source: io::Error },
 }
 

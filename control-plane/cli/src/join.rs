@@ -161,7 +161,7 @@ impl JoinArgs {
             (Some(arn), _) => return Ok(Credential::Role(arn.clone())),
             // The path is not printed, in case it is the token itself.
             (_, Some(path)) => {
-                std::fs::read_to_string(path).map_err(|error| format!("cannot read --token-file: {error}"))
+                e2d_support::input::read_to_string(path).map_err(|error| format!("cannot read --token-file: {error}"))
             }
             _ => std::env::var(TOKEN_VARIABLE).map_err(|_| "no join credential was given".into()),
         };
@@ -178,7 +178,8 @@ impl JoinArgs {
         let unusable = |message| invalid(Code::InvalidClusterCa, message, hint);
         let pem = match &self.secrets {
             Some(store) => store.ca_certificate().await?,
-            None => fs_err::read_to_string(&self.ca_file).map_err(|error| unusable(error.to_string()))?,
+            None => e2d_support::input::read_to_string(&self.ca_file)
+                .map_err(|error| unusable(format!("cannot read {}: {error}", self.ca_file)))?,
         };
         let count = CertificateDer::pem_slice_iter(pem.as_bytes()).flatten().flat_map(Certificate::parse).count();
         // The installed copy is world-readable, so it must not include a key.

@@ -18,7 +18,7 @@ pub(super) fn read_key(path: &Utf8Path) -> Result<PoolKey, Failure> {
         ensure!(Exposure::from_mode(path.metadata()?.mode()) != Exposure::World, "the file is world-accessible");
         Ok(key)
     };
-    read().with_context(|| format!("cannot use pool key {path}")).map_err(|error| {
+    read().with_context(|| format!("cannot use pool key {}", e2d_support::input::display(path))).map_err(|error| {
         let hint = format!("copy {} from the cluster's secret store, readable only by this user", pool_key::NAME);
         Failure::boxed(Exit::BadConfiguration, error.into(), Some(hint)).reason(Code::InvalidPoolKey)
     })

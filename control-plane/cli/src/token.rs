@@ -12,7 +12,6 @@ use e2d_terminal::output;
 use jiff::{SignedDuration, Timestamp};
 use kube::Api;
 use kube::api::PostParams;
-use kube::config::Kubeconfig;
 
 /// Subcommands of `token`.
 #[derive(Debug, Subcommand)]
@@ -51,7 +50,7 @@ impl TokenCommand {
 
 impl CreateArgs {
     async fn create(self) -> anyhow::Result<Token> {
-        let kubeconfig = self.kubeconfig.map_or_else(Kubeconfig::read, Kubeconfig::read_from);
+        let kubeconfig = addons::kubeconfig::read(self.kubeconfig.as_deref());
         let client = kube_client::from_kubeconfig(kubeconfig, self.context).await;
         let client =
             client.context(Coded::new(Code::InvalidKubeconfig, "cannot load the kubeconfig; check --kubeconfig"))?;

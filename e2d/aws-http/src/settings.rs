@@ -142,8 +142,8 @@ impl Settings {
 
     /// Returns none if the CA bundle is invalid, which [`Self::trust_store`] reports.
     fn bundled_certificates(&self) -> Vec<CertificateDer<'static>> {
-        let certificates = self.get(CA_BUNDLE).and_then(|path| CertificateDer::pem_file_iter(path).ok());
-        certificates.and_then(|all| all.collect::<Result<_, _>>().ok()).unwrap_or_default()
+        let pem = self.get(CA_BUNDLE).and_then(|path| e2d_support::input::read(path).ok()).unwrap_or_default();
+        CertificateDer::pem_slice_iter(&pem).collect::<Result<_, _>>().unwrap_or_default()
     }
 
     pub(crate) fn retry_mode(&self) -> Result<RetryMode, String> {
@@ -170,7 +170,7 @@ impl Settings {
     fn trust_store(&self) -> Result<TrustStore, String> {
         let Some(path) = self.get(CA_BUNDLE) else { return Ok(TrustStore::default()) };
         let failed = |cause: &dyn fmt::Display| invalid(CA_BUNDLE, &path, cause);
-        let pem = std::fs::read(&path).map_err(|error| failed(&error))?;
+        let pem = e2d_support::input::read(&path).map_err(|error| failed(&error))?;
         let mut roots = RootCertStore::empty();
         for certificate in CertificateDer::pem_slice_iter(&pem) {
             roots.add(certificate.map_err(|error| failed(&error))?).map_err(|error| failed(&error))?;

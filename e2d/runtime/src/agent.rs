@@ -127,7 +127,8 @@ impl Context {
         let store = store::open_for_agent(site, &state_dir).map_err(bad_path)?;
 
         let bad_key = |error: store::KeysError| {
-            Failure::with_hint(Exit::BadConfiguration, error, store::KEYS_HINT).reason(Code::BackupKeyInvalid)
+            let hint = error.hint();
+            Failure::with_hint(Exit::BadConfiguration, error, hint).reason(Code::BackupKeyInvalid)
         };
         let keys = store::keys(site).map_err(bad_key)?;
 

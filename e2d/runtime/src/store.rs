@@ -20,14 +20,11 @@ use e2d_backup::store::{DirectoryStore, RootPolicy, Store, StoreError};
 use e2d_backup::transfer::Link;
 use e2d_cloud::{CloudStore, CloudUrl, Variables};
 use e2d_core::observe::{DamagedSnapshot, SnapshotInfo, StorePollError, UnreadableSnapshot};
+use e2d_pki::ReadError;
 use e2d_pki::gossip::{SecretError, load_key_material, load_passphrase};
 use e2d_support::error::chain;
 use std::io;
 use std::sync::{Arc, LazyLock};
-
-/// What to do if a daemon cannot load its master keys.
-pub(crate) const KEYS_HINT: &str = "use the key of the existing backups; for a new store, create one with \
-    `(umask 077; openssl rand -base64 32 > FILE)`; nothing was changed";
 
 const MOUNT_RECORD: &str = "store-mount";
 const REPLICA_MOUNT_RECORD: &str = "replica-mount";
@@ -119,6 +116,29 @@ pub enum KeysError {
     Path(#[source] io::Error),
 }
 
+impl KeysError {
+    /// Returns what to do. Only a missing key gets a command that creates one, and that overwrites no file.
+    #[must_use]
+    pub fn hint(&self) -> &'static str {
+        match self {
+            Self::File(SecretError::Read(ReadError::Missing(_))) => {
+                "set --snapshot-key-file or --snapshot-passphrase-file to the path of the existing backups' key; for a \
+                 new store, create one with `(umask 077; set -C; openssl rand -base64 32 > FILE)`; nothing was changed"
+            }
+            Self::File(SecretError::Read(ReadError::Io { source, .. }))
+                if source.kind() == io::ErrorKind::PermissionDenied =>
+            {
+                "keep this key, and let e2d's user read it; the packages' e2d.service needs `chown etcd: FILE`; nothing \
+                 was changed"
+            }
+            _ => {
+                "check --snapshot-key-file and --snapshot-passphrase-file, and keep the file: the existing backups need \
+                 their key; nothing was changed"
+            }
+        }
+    }
+}
+
 /// Loads the master keys for backup encryption.
 pub fn keys(site: &SiteConfig) -> Result<Keys, KeysError> {
     master_keys(&site.store_access())
@@ -198,4 +218,19 @@ pub(crate) fn damaged(contents: &Contents) -> Vec<DamagedSnapshot> {
         DamagedSnapshot { id: *id, lineage, epoch, revision, sealed }
     };
     snapshots.map(convert).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_missing_key_gets_a_command_that_creates_one() {
+        let creates_key = |error: SecretError| KeysError::File(error).hint().contains("openssl rand");
+        let denied = ReadError::Io { path: "a.key".into(), source: io::ErrorKind::PermissionDenied.into() };
+
+        assert!(creates_key(ReadError::Missing("a.key".into()).into()));
+        assert!(!creates_key(denied.into()));
+        assert!(!creates_key(SecretError::Exposed { path: "a.key".into(), mode: 0o644 }));
+    }
 }

@@ -3,4 +3,5 @@
 pub mod code;
 pub mod durable;
 pub mod error;
+pub mod input;
 pub mod mounts;

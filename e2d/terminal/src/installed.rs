@@ -1,5 +1,6 @@
 //! Finds the packaged systemd service on this machine, so that a command needs none of its settings.
 
+use e2d_support::input;
 use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
 use std::path::Path;
@@ -117,7 +118,7 @@ fn is_data_dir(path: &str) -> bool {
 /// Warns about the first line in each of the services' files that looks like a setting, but that systemd ignores.
 pub fn warn_about_ignored_lines() {
     for path in UNITS.iter().flat_map(|unit| unit.environment_files) {
-        let text = std::fs::read_to_string(path).unwrap_or_default();
+        let text = input::read_to_string(path).unwrap_or_default();
         let ignored = text.lines().zip(1..).find_map(|(line, number)| Some((number, fix_for_ignored_line(line)?)));
 
         if let Some((number, fix)) = ignored {
@@ -153,7 +154,7 @@ impl Unit {
             // That another program's directory cannot be searched says nothing about e2d.
             let may_exist = Path::new(path).try_exists().unwrap_or_else(|_| path.starts_with(PACKAGE_DIRECTORY));
             if may_exist {
-                let text = std::fs::read_to_string(path).map_err(|error| FindError::Unreadable { path, error })?;
+                let text = input::read_to_string(path).map_err(|error| FindError::Unreadable { path, error })?;
                 settings.extend(parse_environment(&text));
             }
         }

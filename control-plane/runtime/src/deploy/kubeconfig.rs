@@ -125,7 +125,7 @@ fn coded(code: Code, error: &dyn std::error::Error) -> Coded {
 
 /// Reads a kubeconfig. An empty file counts as missing.
 pub fn read(path: &Utf8Path) -> Result<Option<Zeroizing<String>>> {
-    match std::fs::read_to_string(path) {
+    match e2d_support::input::read_to_string(path) {
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
         Err(error) => Err(error).context(unreadable(path)),
         Ok(text) => Ok((!text.trim().is_empty()).then(|| text.into())),

@@ -18,7 +18,7 @@ const PAGE_SIZE: u32 = 250;
 
 /// Creates a client for the file's current context. It does not reload renewed certificates.
 pub async fn connect(kubeconfig: &Utf8Path) -> Result<Client> {
-    let client = from_kubeconfig(Kubeconfig::read_from(kubeconfig), None).await;
+    let client = from_kubeconfig(addons::kubeconfig::read(Some(kubeconfig)), None).await;
     client.with_context(|| format!("cannot load kubeconfig {kubeconfig}"))
 }
 

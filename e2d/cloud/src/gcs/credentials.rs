@@ -65,7 +65,8 @@ fn read(path: &Path) -> Result<Value, Failure> {
         return Err(Failure::Settings(format!("{FILE} must be the path of a file, not its content")));
     }
 
-    let failed = |why: String| Failure::Settings(format!("cannot read the credentials file {}: {why}", path.display()));
-    let text = std::fs::read_to_string(path).map_err(|error| failed(error.to_string()))?;
+    let name = e2d_support::input::display(path);
+    let failed = |why: String| Failure::Settings(format!("cannot read the credentials file {name}: {why}"));
+    let text = e2d_support::input::read_to_string(path).map_err(|error| failed(error.to_string()))?;
     serde_json::from_str(text.trim_start_matches('\u{feff}')).map_err(|error| failed(format!("invalid JSON: {error}")))
 }

@@ -33,6 +33,6 @@ fn digest(path: &Utf8Path) -> Option<Digest> {
     if !path.is_file() {
         return None;
     }
-    let bytes = Zeroizing::new(std::fs::read(path).ok()?);
+    let bytes = Zeroizing::new(e2d_support::input::read(path).ok()?);
     Some(Digest::of(bytes.trim_ascii()))
 }

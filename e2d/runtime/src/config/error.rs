@@ -243,10 +243,12 @@ pub struct Warning {
     pub hint: String,
 }
 
-/// Formats a value for a message: quoted, truncated, and without a URL's credentials. A secret key's value is hidden
-/// entirely.
+/// Formats a value for a message: quoted, truncated, and without a URL's credentials. A secret is hidden entirely, even if
+/// it was given in place of its file.
 pub(super) fn display_value(key: &Decl, text: &str) -> String {
-    if key.secret {
+    let names_secret_file = key.value_name.starts_with("FILE")
+        && ["key", "passphrase", "password"].iter().any(|secret| key.name.contains(secret));
+    if key.secret || (names_secret_file && e2d_support::input::may_be_secret(text)) {
         return "<hidden>".into();
     }
     let text = hide_credentials(text);

@@ -8,6 +8,7 @@ use e2d_backup::snapshot::{self, CheckError, Outcome, StoredSnapshot};
 use e2d_backup::store::{Store, StoreError};
 use e2d_core::state::auth::AuthView;
 use e2d_etcd::client::{Credentials, Login, Session};
+use e2d_support::input;
 use std::io::{self, Read as _};
 use std::os::unix::fs::MetadataExt as _;
 use std::sync::Arc;
@@ -24,7 +25,7 @@ pub fn passwords(auth: &EtcdAuth) -> Result<Vec<Credentials>, String> {
     for path in &auth.password_files {
         all.extend(
             read_password(&auth.user, path)
-                .map_err(|error| format!("cannot use --etcd-password-file {path}: {error}"))?,
+                .map_err(|error| format!("cannot use --etcd-password-file {}: {error}", input::display(path)))?,
         );
     }
     Ok(all)

@@ -126,8 +126,10 @@ impl Context {
             key_failure(Code::GossipKeyInvalid, error, "the gossip key is derived from --ca-key or --gossip-key-file")
         })?;
 
-        let backup_keys = store::keys(&config.site)
-            .map_err(|error| key_failure(Code::BackupKeyInvalid, error.into(), store::KEYS_HINT))?;
+        let backup_keys = store::keys(&config.site).map_err(|error| {
+            let hint = error.hint();
+            key_failure(Code::BackupKeyInvalid, error.into(), hint)
+        })?;
         let replica = replicator(&config, store.as_ref(), &backup_keys, &data_dir)?;
 
         let etcd_session = etcd_session(&config, certificates.as_ref(), &data_dir).map_err(|error| {

@@ -90,7 +90,7 @@ fn login((user, password): (String, Password)) -> Result<Login, SourceError> {
     let load = move || match &password {
         Password::Text(password) => Ok(vec![Credentials { user: user.clone(), password: password.clone() }]),
         Password::File(path) => crate::node::auth::read_password(&user, path)
-            .map_err(|error| format!("cannot use --password-file {path}: {error}")),
+            .map_err(|error| format!("cannot use --password-file {}: {error}", e2d_support::input::display(path))),
     };
 
     load().map_err(|message| SourceError::new(Code::SourceAuthFailed, message))?;

@@ -135,7 +135,7 @@ fn tls_config(config: &SourceConfig) -> Result<ClientConfig, String> {
 fn read_pem<T: PemObject>(path: &Utf8Path, what: &str) -> Result<Vec<T>, String> {
     let mut bytes = Zeroizing::new(Vec::new());
     let read = std::fs::File::open(path).and_then(|file| file.take(MAX_PEM_BYTES).read_to_end(&mut bytes));
-    read.map_err(|error| format!("cannot read the {what} {path}: {error}"))?;
+    read.map_err(|error| format!("cannot read the {what} {}: {error}", e2d_support::input::display(path)))?;
 
     let text = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&bytes);
     match T::pem_slice_iter(text).collect::<Result<Vec<_>, _>>() {

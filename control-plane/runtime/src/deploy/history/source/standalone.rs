@@ -8,7 +8,6 @@ use camino::{Utf8Path, Utf8PathBuf};
 use clap::Args;
 use control_plane_undo::{Keyring, PREFIX, shell_command};
 use e2d_terminal::installed;
-use kube::config::Kubeconfig;
 use std::collections::BTreeMap;
 
 const CONFIG: &str = "E2D_CONFIG";
@@ -202,10 +201,7 @@ impl Standalone {
             return Box::pin(controller::admin_client()).await;
         }
 
-        let kubeconfig = match &self.settings.kubeconfig {
-            Some(path) => Kubeconfig::read_from(path),
-            None => Kubeconfig::read(),
-        };
+        let kubeconfig = addons::kubeconfig::read(self.settings.kubeconfig.as_deref());
         kube_client::with_long_timeout(kubeconfig, self.settings.context.clone()).await.map_err(|error| {
             let command = shell_command(&["kubectl", "config", "get-contexts"], &flags);
             let hint = format!("pass an administrator's --kubeconfig and --context; to check them, run `{command}`");
