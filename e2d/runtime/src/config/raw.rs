@@ -43,7 +43,8 @@ impl RawConfig {
         let (mut variables, others): (Vec<_>, Vec<_>) =
             environment.into_iter().partition(|(name, value)| ours(name) && !value.is_empty());
         variables.sort();
-        let aws_warnings = others.iter().filter_map(|(name, value)| suspicious::cloud_variable(name, value)).collect();
+        let cloud_warnings = others.iter().filter_map(|(name, value)| suspicious::cloud_variable(name, value));
+        let aws_warnings = cloud_warnings.chain(suspicious::half_aws_key(&others)).collect();
         let etcd_warnings = others.iter().filter_map(|(name, _)| suspicious::etcd_variable(name)).collect();
 
         let mut etcdctl = others;

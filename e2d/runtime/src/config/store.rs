@@ -1,5 +1,7 @@
 //! Parses the backup store URL.
 
+mod foreign;
+
 use super::error::ValueError;
 use camino::Utf8PathBuf;
 use e2d_aws::Bucket;
@@ -39,6 +41,13 @@ pub enum Location {
 impl Location {
     /// Like [`parse`], and also `az://CONTAINER/PREFIX/` and `gs://BUCKET/PREFIX/`.
     pub fn parse(text: &str) -> Result<Self, ValueError> {
+        Self::parse_own_form(text).map_err(|fault| match translation_hint(text) {
+            Some(hint) if !fault.unsupported => ValueError { hint: Some(hint), ..fault },
+            _ => fault,
+        })
+    }
+
+    fn parse_own_form(text: &str) -> Result<Self, ValueError> {
         if text == "none" {
             return Ok(Self::None);
         }
@@ -101,17 +110,25 @@ impl fmt::Display for Location {
     }
 }
 
-/// Returns e2d's form of a URL that other tools accept.
+/// Answers a console's address, an ARN or another tool's URL with e2d's URL of the same store.
+fn translation_hint(text: &str) -> Option<String> {
+    let foreign::Translation { url, variable } = foreign::translate(text)?;
+    let location = Location::parse_own_form(&url).ok()?;
+    let variable = variable.map_or_default(|variable| format!(", and set {variable}"));
+    Some(format!("use {location}{variable}"))
+}
+
+/// Returns the general form of e2d's URL, for one that names a kind of store but no valid bucket.
 fn spelling(scheme: &str, rest: &str) -> Option<String> {
     let host = rest.split('/').next().unwrap_or_default();
     let is_azure = matches!(scheme, "azure" | "azblob" | "abs" | "abfs" | "abfss" | "wasb" | "wasbs");
     let names_server = matches!(scheme, "http" | "https" | "minio") || (scheme == "s3" && host.contains(':'));
 
-    if is_azure || host.contains(".blob.core.") {
+    if is_azure || host.contains(".blob.core.") || host == "portal.azure.com" {
         Some("use az://CONTAINER/PREFIX/, and set AZURE_STORAGE_ACCOUNT to the account".into())
-    } else if scheme == "gcs" || host.starts_with("storage.") && host.contains("google") {
+    } else if scheme == "gcs" || host.contains("google") {
         Some("use gs://BUCKET/PREFIX/".into())
-    } else if host.ends_with(".amazonaws.com") {
+    } else if host.ends_with(".amazonaws.com") || host.ends_with(".aws.amazon.com") {
         Some("use s3://BUCKET/PREFIX/".into())
     } else if names_server {
         Some("use s3://BUCKET/PREFIX/, and set AWS_ENDPOINT_URL to the server, as in http://HOST:9000".into())
@@ -182,6 +199,56 @@ mod tests {
             ("https://storage.googleapis.com/backups/", "gs://"),
         ] {
             assert!(Location::parse(text).unwrap_err().hint.unwrap().contains(spelling), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_pasted_address_is_answered_with_our_url_of_the_same_store() {
+        const S3: &str = "use s3://backups/prod/";
+        const GCS: &str = "use gs://backups/prod/";
+        const AZURE: &str = "use az://backups/prod/, and set AZURE_STORAGE_ACCOUNT=acme";
+        const MINIO: &str = "use s3://backups/prod/, and set AWS_ENDPOINT_URL=http://minio:9000";
+
+        for (text, hint) in [
+            ("https://s3.console.aws.amazon.com/s3/buckets/backups?region=eu-west-1&prefix=prod/", S3),
+            ("https://eu-west-1.console.aws.amazon.com/s3/buckets/backups?prefix=prod%2F&showversions=false", S3),
+            ("https://console.aws.amazon.com/s3/buckets/backups?tab=objects", "use s3://backups/"),
+            ("https://console.aws.amazon.com/s3/home", "use s3://BUCKET/PREFIX/"),
+            ("https://backups.s3.eu-west-1.amazonaws.com/prod/?X-Amz-Signature=secret", S3),
+            ("https://s3-eu-west-1.amazonaws.com/backups/prod", S3),
+            ("arn:aws:s3:::backups/prod/*", S3),
+            ("s3://arn:aws-cn:s3:::backups/prod", S3),
+            ("s3a://backups/prod", S3),
+            ("s3:s3.amazonaws.com/backups/prod", S3),
+            ("s3:backups/prod", S3),
+            ("s3:http://minio:9000/backups/prod", MINIO),
+            ("http://minio:9000/backups/prod/", MINIO),
+            ("https://console.cloud.google.com/storage/browser/backups/prod;tab=objects?project=acme", GCS),
+            ("https://storage.cloud.google.com/backups/prod", GCS),
+            ("https://backups.storage.googleapis.com/prod", GCS),
+            ("gs:backups:/prod", GCS),
+            ("https://acme.blob.core.windows.net/backups/prod?sv=2024&sig=secret", AZURE),
+            ("abfss://backups@acme.dfs.core.windows.net/prod", AZURE),
+            (
+                "https://portal.azure.com/#view/Blade/storageAccountId/%2Fa%2FstorageAccounts%2Facme/path/backups/etag/1",
+                "use az://backups/, and set AZURE_STORAGE_ACCOUNT=acme",
+            ),
+            ("azure:backups:/prod", "use az://backups/prod/"),
+            ("/mnt/backups", "use file:///mnt/backups/"),
+            ("local:/mnt/backups", "use file:///mnt/backups/"),
+        ] {
+            assert_eq!(Location::parse(text).unwrap_err().hint.as_deref(), Some(hint), "{text}");
+        }
+    }
+
+    /// S19
+    #[test]
+    fn a_hint_repeats_no_credentials() {
+        for text in
+            ["https://key:hunter2@minio/backups", "s3:https://key:a/hunter2@minio/backups", "s3:key:hunter2@a/b"]
+        {
+            let hint = Location::parse(text).unwrap_err().hint.unwrap_or_default();
+            assert!(!hint.contains("hunter2"), "{hint}");
         }
     }
 }

@@ -6,7 +6,7 @@ use super::error::{Origin, Warning, display_value};
 use super::key::Decl;
 use super::keys;
 use e2d_terminal::stray;
-use std::ffi::OsStr;
+use std::ffi::{OsStr, OsString};
 
 /// Checks one value of a key.
 pub(super) fn setting(key: &Decl, text: &str, origin: &Origin) -> Option<Warning> {
@@ -63,12 +63,34 @@ pub(super) fn cloud_variable(name: &OsStr, value: &OsStr) -> Option<Warning> {
         return Some(Warning { message: format!("variable {name} is not a URL"), hint });
     }
 
+    let is_sas_url = name.starts_with("AZURE_STORAGE_SAS_") && value.contains("://");
+    if is_sas_url {
+        let hint = "keep only the part after the question mark".into();
+        return Some(Warning { message: format!("variable {name} is a whole URL, not a SAS token"), hint });
+    }
+
     // The SDK expands `~` in the paths of its configuration files.
     let stray = stray::find(value.trim_start_matches("~/"))?;
     Some(Warning {
         message: format!("variable {name} {stray}, which is used as part of the value"),
         hint: stray.fix().into(),
     })
+}
+
+/// Warns about half of an access key, which the AWS SDK skips without a word.
+pub(super) fn half_aws_key(environment: &[(OsString, OsString)]) -> Option<Warning> {
+    const ID: &str = "AWS_ACCESS_KEY_ID";
+    const SECRET: &str = "AWS_SECRET_ACCESS_KEY";
+    let is_set = |wanted: &str| environment.iter().any(|(name, value)| name == wanted && !value.is_empty());
+
+    // The SDK also reads the secret from its name without the prefix.
+    let (given, missing) = match (is_set(ID), is_set(SECRET)) {
+        (true, false) if !is_set("SECRET_ACCESS_KEY") => (ID, SECRET),
+        (false, true) => (SECRET, ID),
+        _ => return None,
+    };
+    let message = format!("variable {given} is ignored, because {missing} is not set");
+    Some(Warning { message, hint: "set both, or neither".into() })
 }
 
 /// Warns about a setting of plain etcd, which e2d's etcd does not inherit.

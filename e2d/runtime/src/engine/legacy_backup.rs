@@ -92,7 +92,7 @@ pub async fn open_source(text: &str, login: &AwsOptions) -> Result<ImportSource,
     let named = Location::parse(&url);
     let named = named.map_err(|fault| ImportError::InvalidSource {
         text: crate::config::hide_credentials(text),
-        reason: fault.reason,
+        reason: [Some(fault.reason), fault.hint].into_iter().flatten().collect::<Vec<_>>().join("; "),
     })?;
     if let Location::Directory(path) = &named
         && !path.is_dir()

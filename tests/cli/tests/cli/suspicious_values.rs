@@ -50,6 +50,26 @@ fn the_daemon_warns_about_every_source_without_printing_secrets() {
 }
 
 #[test]
+fn incomplete_cloud_credentials_are_named_without_their_values() {
+    let store = StoreFixture::new();
+    for (name, value, expected) in [
+        ("AWS_ACCESS_KEY_ID", "hunter2", "AWS_SECRET_ACCESS_KEY is not set"),
+        ("AWS_SECRET_ACCESS_KEY", "hunter2", "AWS_ACCESS_KEY_ID is not set"),
+        (
+            "AZURE_STORAGE_SAS_TOKEN",
+            "https://acme.invalid/backups?sig=hunter2",
+            "AZURE_STORAGE_SAS_TOKEN is a whole URL",
+        ),
+    ] {
+        let output =
+            Run::new(store.base(), ["snapshot", "list", "--snapshot-url", &store.url()]).env(name, value).output();
+
+        assert!(output.stderr.contains(expected), "{output:#?}");
+        assert!(!output.stderr.contains("hunter2"), "{output:#?}");
+    }
+}
+
+#[test]
 fn the_hint_for_an_invalid_value_names_the_stray_text() {
     for (name, value, expected) in [
         ("E2D_SNAPSHOT_INTERVAL", "1h # hourly", "contains a comment"),

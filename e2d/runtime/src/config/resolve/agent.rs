@@ -17,13 +17,27 @@ use std::net::{Ipv4Addr, SocketAddr};
 /// Parses and validates the agent's settings. With `--kubeadm`, it reads kubeadm's manifests.
 pub fn parse_agent(raw: &RawConfig) -> Result<(AgentConfig, Vec<Warning>), InvalidConfigError> {
     let unused = crate::config::check_unused(raw, keys::all().filter(|key| own::shared(key).is_none()), "e2d run")?;
-    let warnings =
+    let mut warnings =
         [unused, raw.unknown_variables(), raw.ignored_etcdctl_variables(), crate::config::suspicious_values(raw)]
             .concat();
 
     let mut reader = Reader::new(raw)?;
     let config = reader.agent();
-    Ok((reader.finish(config)?, warnings))
+    let config = reader.finish(config)?;
+
+    warnings.extend(unused_tls_files(&config.source));
+    Ok((config, warnings))
+}
+
+/// Without TLS, the agent never opens these files, so not even a wrong path would show.
+fn unused_tls_files(source: &SourceConfig) -> Option<Warning> {
+    let has_files = !source.has_kubeadm_files && (source.ca_cert.is_some() || source.client.is_some());
+    let uses_tls = source.endpoints.iter().any(Endpoint::uses_tls);
+
+    (has_files && !uses_tls).then(|| Warning {
+        message: "cacert, cert and key are ignored, because every endpoint starts with http://".into(),
+        hint: "use https:// in --endpoints, or remove those settings".into(),
+    })
 }
 
 impl Reader<'_> {
@@ -235,5 +249,13 @@ mod tests {
 
         let given = given.with_file(ConfigFile::new("e2d.toml", "snapshot-url = 'file:///store/'\nhost = '::1'"));
         assert!(matches!(parse_agent(&given).unwrap_err().problems[..], [ConfigError::UnknownKey { .. }]));
+    }
+
+    #[test]
+    fn tls_files_with_only_http_endpoints_are_a_warning() {
+        for (endpoints, expected) in [("http://a", 1), ("http://a,https://b", 0), ("a", 0)] {
+            let (_, warnings) = parse_agent(&raw(&[("cacert", "ca.crt"), ("endpoints", endpoints)], &[])).unwrap();
+            assert_eq!(warnings.len(), expected, "{endpoints}: {warnings:?}");
+        }
     }
 }
