@@ -11,6 +11,7 @@ pub(super) const HABITS: &[Habit] = &[
         &["upgrade"],
         "set the new version in the cluster file, and run `control-plane up` and then `control-plane roll`",
     ),
+    Habit::new(&["restart", "reboot"], "`control-plane roll --dry-run` shows which machines are outdated"),
     Habit::new(&["rolling-update"], "use `control-plane roll`"),
     Habit::new(
         &["rollout"],
@@ -37,6 +38,8 @@ pub(super) const HABITS: &[Habit] = &[
     )
     .only_with("namespace"),
     Habit::new(&["--name", "--stack"], "use `--cluster NAME`").only_with("cluster"),
+    Habit::new(&["VALUE"], "to select a cluster, use `--cluster NAME`").only_with("cluster"),
+    Habit::new(&["--cluster"], "leave this flag out: the command covers every cluster in the file").only_with("file"),
     Habit::new(&["--config", "--filename", "--state"], "for the cluster file, use `--file FILE`").only_with("file"),
     Habit::new(&["--profile"], "set the variable AWS_PROFILE"),
     Habit::new(&["--region"], "the cluster file sets the region").only_with("file"),

@@ -239,8 +239,10 @@ pub fn command() -> clap::Command {
 /// Parses and runs any command line, including the binary's name.
 pub fn execute(arguments: impl IntoIterator<Item = OsString>) -> Result<(), Failure> {
     let arguments: Vec<OsString> = arguments.into_iter().collect();
-    let parsed = command().try_get_matches_from(&arguments);
+    let mut root = command();
+    let parsed = root.try_get_matches_from_mut(&arguments);
     let matches = parsed.map_err(|error| Failure::Usage(explain(error, command(), &arguments, HABITS)))?;
+    e2d_terminal::paths::check(&root, &matches, &[]).map_err(Failure::Usage)?;
 
     Cli::from_arg_matches(&matches).map_err(Failure::Usage)?.verb.execute()
 }

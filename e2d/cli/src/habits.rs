@@ -7,6 +7,12 @@ const CONNECTION_FLAGS: &[&str] = &["--endpoints", "--endpoint", "--cacert", "--
 pub(super) const HABITS: &[Habit] = &[
     Habit::new(&["start", "serve", "server", "init"], "`e2d run` runs etcd, and `e2d agent` backs up an existing one"),
     Habit::new(&["stop"], "`systemctl stop e2d` stops this node, and `e2d pause` the whole cluster"),
+    Habit::new(&["restart"], "`systemctl restart e2d` restarts this node"),
+    Habit::new(&["reload"], "`systemctl reload e2d` reloads this node's certificates and gossip keys"),
+    Habit::new(
+        &["forget", "prune", "snapshot forget"],
+        "--snapshot-keep expires backups by itself, and `e2d snapshot prune --dry-run` lists the expired ones",
+    ),
     Habit::new(
         &["backup", "backups", "snapshot create"],
         "backups are continuous; `e2d snapshot save` takes a snapshot now, and `e2d snapshot list` lists them",
@@ -40,6 +46,10 @@ pub(super) const HABITS: &[Habit] = &[
     Habit::new(CONNECTION_FLAGS, "only `e2d agent`, which backs up an existing etcd, takes etcdctl's flags"),
     Habit::new(&["--initial-cluster"], "use `--required-cluster-size` and `--bootstrap-addrs`")
         .only_with("bootstrap-addrs"),
+    Habit::new(
+        &["--initial-cluster-state", "--initial-cluster-token", "--force-new-cluster"],
+        "leave this flag out: e2d decides whether a node starts a cluster or joins one",
+    ),
     Habit::new(&["--listen-client-urls", "--advertise-client-urls"], "use `--client-addr` and `--host`")
         .only_with("client-addr"),
     Habit::new(&["--listen-peer-urls", "--initial-advertise-peer-urls"], "use `--peer-addr` and `--host`")

@@ -10,12 +10,16 @@ use crate::{
     SnapshotArgs, StatusArgs, StepDownArgs, TakeOverArgs, UiArgs, UpgradeArgs, VersionArgs, WhyArgs, doctor, log_each,
     log_warnings, logging, run,
 };
-use clap::{CommandFactory as _, Parser, Subcommand};
+use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use e2d_runtime::config;
 use e2d_runtime::config::keys::VERBOSE;
 use e2d_terminal::conventions::{Flags as _, Layout as _};
 use e2d_terminal::habits::explain;
+use e2d_terminal::paths;
 use std::ffi::OsString;
+
+/// The arguments for which `-` is standard input or output.
+const STREAMS: &[&str] = &["report FILE", "snapshot export --to", "snapshot import SOURCE", "snapshot save FILE"];
 
 /// Supervise etcd: discover peers, bootstrap the cluster, replace failed members, back up and restore
 #[derive(Debug, Parser)]
@@ -97,8 +101,7 @@ pub enum Command {
 /// `Failure` with exit code 0 and their text for stdout.
 pub fn execute(arguments: impl IntoIterator<Item = OsString>) -> Result<(), Failure> {
     let arguments: Vec<OsString> = arguments.into_iter().collect();
-    let parsed = Cli::try_parse_from(&arguments);
-    let cli = parsed.map_err(|error| Failure::Usage(explain(error, Cli::command(), &arguments, HABITS)))?;
+    let cli = parse(&arguments).map_err(Failure::Usage)?;
 
     match cli.command {
         Command::Run(args) => run_daemon(&args, cli.verbose),
@@ -130,6 +133,15 @@ pub fn execute(arguments: impl IntoIterator<Item = OsString>) -> Result<(), Fail
         Command::Version(args) => args.execute(),
         Command::Generate(args) => args.execute(),
     }
+}
+
+fn parse(arguments: &[OsString]) -> Result<Cli, clap::Error> {
+    let mut root = Cli::command();
+    let parsed = root.try_get_matches_from_mut(arguments);
+    let matches = parsed.map_err(|error| explain(error, Cli::command(), arguments, HABITS))?;
+
+    paths::check(&root, &matches, STREAMS)?;
+    Cli::from_arg_matches(&matches).map_err(|error| error.format(&mut root))
 }
 
 fn run_daemon(args: &RunArgs, verbose: bool) -> Result<(), Failure> {

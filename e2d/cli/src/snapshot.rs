@@ -19,6 +19,7 @@ mod rewrap;
 mod save;
 mod save_file;
 mod start_afresh;
+mod stream;
 mod verbs;
 mod verify;
 mod versions;
@@ -242,7 +243,7 @@ impl SnapshotArgs {
     /// Runs the subcommand and prints its result.
     ///
     /// Saving to the backup store is a request to the leader's daemon. Everything else runs in this process, where
-    /// SIGINT or SIGTERM cancels it and removes its temporary files.
+    /// SIGINT, SIGTERM or SIGHUP cancels it and removes its temporary files.
     pub fn execute(&self) -> Result<(), Failure> {
         let saves_to_store = matches!(&self.verb, SnapshotVerb::Save(args) if args.file.is_none());
         if saves_to_store {
@@ -314,12 +315,24 @@ pub(super) fn until_interrupted<T>(command: impl Future<Output = Result<T, Failu
     rpc::block_on(async {
         let mut term = signal(SignalKind::terminate()).map_err(internal)?;
         let mut int = signal(SignalKind::interrupt()).map_err(internal)?;
+        // A handler would defeat `nohup`.
+        let mut hangup = (!ignores_hangup()).then(|| signal(SignalKind::hangup())).transpose().map_err(internal)?;
+
         tokio::select! {
-            done = command => done,
-            _ = term.recv() => Err(Failure::failed(InterruptedError).reason(Code::Interrupted)),
-            _ = int.recv() => Err(Failure::failed(InterruptedError).reason(Code::Interrupted)),
+            done = command => return done,
+            _ = term.recv() => {}
+            _ = int.recv() => {}
+            Some(()) = async { hangup.as_mut()?.recv().await } => {}
         }
+        Err(Failure::failed(InterruptedError).reason(Code::Interrupted))
     })
+}
+
+fn ignores_hangup() -> bool {
+    // Bit 0 of the mask stands for signal 1, which is SIGHUP.
+    let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
+    let mask = status.lines().find_map(|line| u64::from_str_radix(line.strip_prefix("SigIgn:")?.trim(), 16).ok());
+    mask.is_some_and(|mask| mask & 1 == 1)
 }
 
 /// Returns the directory for temporary databases: the daemon's if it exists, otherwise `--scratch-dir`, or the system's

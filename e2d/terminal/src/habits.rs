@@ -1,5 +1,8 @@
 //! Points from the spellings of etcdctl, kubectl and kops to ours, in usage errors.
+//!
+//! clap's own guesses go by spelling alone, so those that could lead to a disruptive command are dropped.
 
+use crate::{paths, spelling};
 use clap::Command;
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use std::ffi::OsString;
@@ -7,7 +10,7 @@ use std::ffi::OsString;
 /// Something that people type, and what to tell them.
 #[derive(Clone, Copy, Debug)]
 pub struct Habit {
-    /// Unknown commands, with their parent command, or unknown flags.
+    /// Unknown commands, with their parent command, or unknown flags. `VALUE` stands for any unexpected value.
     typed: &'static [&'static str],
     /// A flag without which the tip does not apply to a command.
     only_with: Option<&'static str>,
@@ -39,7 +42,11 @@ const SHARED: &[Habit] = &[
     Habit::new(&["--debug"], "use `--verbose`"),
 ];
 
-/// Replaces clap's guess, which goes by spelling alone, with the tip of the first habit that applies.
+/// The beginnings of the flags that confirm a change, delete something or turn a safeguard off.
+const RISKY_FLAGS: [&str; 8] =
+    ["--yes", "--force", "--delete", "--allow-", "--insecure", "--quarantine", "--replace", "--lost"];
+
+/// Replaces clap's guess with the tip of the first habit that applies, and drops a guess that is not safe to follow.
 #[must_use]
 pub fn explain(mut error: clap::Error, mut root: Command, arguments: &[OsString], habits: &[Habit]) -> clap::Error {
     let unknown = match error.kind() {
@@ -48,6 +55,10 @@ pub fn explain(mut error: clap::Error, mut root: Command, arguments: &[OsString]
         _ => None,
     };
     let Some(unknown) = unknown.map(ToString::to_string) else { return error };
+    // A key in PEM begins with dashes, so clap takes it for a flag.
+    if paths::is_content(&unknown) {
+        return paths::refusal("an argument is the content of a file; pass the file's path");
+    }
     let is_flag = unknown.starts_with('-');
 
     // This copies the global flags into the subcommands.
@@ -62,8 +73,15 @@ pub fn explain(mut error: clap::Error, mut root: Command, arguments: &[OsString]
     }
 
     path.push(&unknown);
-    let typed = if is_flag { unknown.clone() } else { path.join(" ") };
-    let Some(habit) = habits.iter().chain(SHARED).find(|habit| habit.applies(&typed, command)) else { return error };
+    let typed = match error.kind() {
+        _ if is_flag => unknown.clone(),
+        ErrorKind::UnknownArgument => "VALUE".to_owned(),
+        _ => path.join(" "),
+    };
+    let Some(habit) = habits.iter().chain(SHARED).find(|habit| habit.applies(&typed, command)) else {
+        drop_unsafe_guesses(&mut error, command, &unknown);
+        return error;
+    };
 
     for guess in [ContextKind::SuggestedSubcommand, ContextKind::SuggestedArg] {
         error.remove(guess);
@@ -72,4 +90,31 @@ pub fn explain(mut error: clap::Error, mut root: Command, arguments: &[OsString]
     error.insert(ContextKind::Usage, ContextValue::StyledStr(command.clone().render_usage()));
     error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![habit.tip.into()]));
     error
+}
+
+fn drop_unsafe_guesses(error: &mut clap::Error, command: &Command, typed: &str) {
+    if let Some(ContextValue::Strings(mut guesses)) = error.remove(ContextKind::SuggestedSubcommand) {
+        guesses.retain(|guess| command.find_subcommand(guess).is_some_and(|child| is_meant(typed, guess, child)));
+        if guesses.is_empty() {
+            // clap would print an empty line in place of the tips.
+            error.remove(ContextKind::Suggested);
+        } else {
+            error.insert(ContextKind::SuggestedSubcommand, ContextValue::Strings(guesses));
+        }
+    }
+
+    let Some(guess) = error.get(ContextKind::SuggestedArg).map(ToString::to_string) else { return };
+    let is_risky = RISKY_FLAGS.iter().any(|flag| guess.starts_with(flag));
+    if is_risky && !spelling::is_typo(typed, &guess) {
+        error.remove(ContextKind::SuggestedArg);
+        error.insert(ContextKind::Usage, ContextValue::StyledStr(command.clone().render_usage()));
+    }
+}
+
+/// Words that look alike, such as `restart` and `restore`, mean different things. So a command that asks for `--yes`
+/// is suggested only for a typo, and any other also for its abbreviation, its plural or a second typo.
+fn is_meant(typed: &str, guess: &str, command: &Command) -> bool {
+    let is_disruptive = command.get_arguments().any(|argument| argument.get_long() == Some("yes"));
+    let is_close = guess.starts_with(typed) || typed.starts_with(guess) || strsim::osa_distance(typed, guess) <= 2;
+    spelling::is_typo(typed, guess) || (is_close && !is_disruptive)
 }

@@ -12,6 +12,8 @@ pub mod habits;
 pub mod installed;
 pub mod logging;
 pub mod output;
+#[doc(hidden)]
+pub mod paths;
 pub mod reference;
 pub mod spelling;
 pub mod stray;

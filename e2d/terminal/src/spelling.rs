@@ -16,6 +16,12 @@ pub fn nearest<'a>(text: &str, candidates: impl Iterator<Item = &'a str>) -> Opt
         .map(|(_, candidate)| candidate)
 }
 
+/// Returns whether `text` is `word` with at most one character added, missing, replaced or swapped with the next.
+#[must_use]
+pub fn is_typo(text: &str, word: &str) -> bool {
+    text.len().abs_diff(word.len()) <= 1 && strsim::osa_distance(text, word) <= 1
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

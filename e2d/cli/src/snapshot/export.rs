@@ -3,11 +3,12 @@
 //! Unlike a restore, an export bumps the revision only on request, and compacts only if it could exceed etcd's quota.
 
 use super::catalog::{Catalog, exit_of, short_id};
+use super::stream::{self, Spool};
 use super::{SnapshotArgs, SnapshotRef, scratch_dir};
 use crate::Cli;
 use crate::code::{Code, failure};
 use crate::exit::{Exit, Failure};
-use crate::output::{Format, json, note, print};
+use crate::output::{Format, json, note};
 use crate::restore::source::{Selector, Source};
 use crate::restore::{self, auth};
 use camino::{Utf8Path, Utf8PathBuf};
@@ -127,8 +128,10 @@ pub(super) async fn export(
     to: &Utf8Path,
 ) -> Result<(), Failure> {
     let point = &flags.point;
-    let is_url = to.as_str().contains("://");
-    if !is_url && to.symlink_metadata().is_ok() {
+    let is_url = to.as_str().contains("://") || to.as_str().starts_with("arn:");
+    let spool = Spool::for_destination(to, site)?;
+    let is_file = !is_url && spool.is_none();
+    if is_file && to.symlink_metadata().is_ok() {
         let hint = "choose another file with --to; e2d does not overwrite files";
         return Err(Failure::failed_with_hint(ExportError::Exists(to.to_owned()), hint).reason(Code::DestinationExists));
     }
@@ -156,12 +159,18 @@ pub(super) async fn export(
         report["object"] = object.as_str().into();
         (format!("{object} in Go e2d's format"), repairs)
     } else {
-        let written = to_file(catalog, source, export, to).await;
-        let repairs = written.map_err(|error| fetch_failure(source, error, directory_of(to)))?;
-        let size_bytes = std::fs::metadata(to).map_err(failure(Code::ExportFailed))?.len();
+        let file = spool.as_ref().map_or(to, Spool::path);
+        let written = to_file(catalog, source, export, file).await;
+        let repairs = written.map_err(|error| fetch_failure(source, error, directory_of(file)))?;
+        let size_bytes = std::fs::metadata(file).map_err(failure(Code::ExportFailed))?.len();
+        if let Some(spool) = spool {
+            spool.send().await?;
+        }
+
         report["file"] = to.as_str().into();
         report["size_bytes"] = size_bytes.into();
-        (format!("{to}, {size_bytes} bytes"), repairs)
+        let name = if is_file { to.as_str() } else { "standard output" };
+        (format!("{name}, {size_bytes} bytes"), repairs)
     };
 
     report["compacted"] = (repairs.compacted.is_some() || export.bump > 0).into();
@@ -178,7 +187,7 @@ pub(super) async fn export(
 
     let omits_changes_by_default = latest > revision && !point.is_explicit();
     if omits_changes_by_default {
-        let next = if is_url { to.to_string() } else { format!("{to}.latest") };
+        let next = if is_file { format!("{to}.latest") } else { to.to_string() };
         let epoch = catalog.scope.as_ref().map_or_default(|scope| format!(" --epoch {}", scope.epoch));
         let (repairs, next) = (flags.repair_flag(), shlex::try_quote(&next).unwrap_or_default());
         let command = format!("e2d snapshot export --with-deltas{epoch}{repairs} --to={next}");
@@ -189,10 +198,11 @@ pub(super) async fn export(
         ));
     }
 
-    print(&match args.output {
+    let result = match args.output {
         Format::Json => json(&report)?,
         Format::Table => format!("{}  written to {destination}, at revision {revision}{bumped}\n", short_id(stored)),
-    })
+    };
+    stream::report(to, &result)
 }
 
 fn note_repairs(repairs: Repairs, export: Export) {
@@ -260,8 +270,10 @@ async fn to_url(
 ) -> Result<(String, Repairs), Failure> {
     let hint = "set --to to an existing directory (file://DIR/) or bucket (s3://, az:// or gs://)";
     let failed = |error| Failure::failed_with_hint(error, hint).reason(Code::ExportFailed);
-    let url =
-        Location::parse(to).map_err(|fault| failed(ExportError::Destination(hide_credentials(to), fault.reason)))?;
+    let url = Location::parse(to).map_err(|fault| {
+        let error = ExportError::Destination(hide_credentials(to), fault.reason);
+        Failure::failed_with_hint(error, fault.hint.as_deref().unwrap_or(hint)).reason(Code::ExportFailed)
+    })?;
     let target = legacy_backup::open_store(&url, &site.aws)
         .map_err(|error| Failure::failed_with_hint(error, hint).reason(Code::ExportFailed))?;
 

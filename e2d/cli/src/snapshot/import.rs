@@ -1,7 +1,7 @@
 //! `e2d snapshot import`: imports a Go e2d or etcdctl snapshot to bootstrap a cluster.
 
 use super::catalog::{Catalog, exit_of, short_id};
-use super::scratch_dir;
+use super::{scratch_dir, stream};
 use crate::code::{Code, CoreCode};
 use crate::exit::Failure;
 use crate::output::{Format, json, print};
@@ -58,6 +58,7 @@ pub(super) async fn import(
     }
 
     let opened = match source {
+        Some(stream::NAME) => Ok(stream::input()?),
         Some(source) => legacy_backup::open_source(source, &site.aws).await,
         None => legacy_backup::open_newest(&site.store, &site.aws).await,
     };

@@ -1,9 +1,10 @@
 //! `e2d snapshot save FILE`: writes a snapshot of the local etcd to a file, as etcdctl does. It needs no backup store.
 
 use super::progress::with_progress;
+use super::stream::{self, Spool};
 use crate::code::CoreCode;
 use crate::exit::{Exit, Failure};
-use crate::output::{Format, json, note, print};
+use crate::output::{Format, json, note};
 use crate::rpc;
 use camino::Utf8Path;
 use e2d_backup::database::{Database, DatabaseError, Facts};
@@ -34,8 +35,11 @@ pub(super) async fn save(site: &SiteConfig, path: &Utf8Path, format: Format) -> 
         return Err(rpc::unsupported_by_agent("use `e2d snapshot export`, or `etcdctl snapshot save`"));
     }
 
+    let spool = Spool::for_destination(path, site)?;
+    let (file, name) = spool.as_ref().map_or((path, path.as_str()), |spool| (spool.path(), "standard output"));
+
     let report = |span: &str| note(&format!("saving the snapshot ({span} elapsed)"));
-    let Facts { revision, keys, .. } = with_progress(Box::pin(write(site, path)), report).await.map_err(|error| {
+    let Facts { revision, keys, .. } = with_progress(Box::pin(write(site, file)), report).await.map_err(|error| {
         let (exit, hint) = match &error {
             SaveError::Etcd(error) if error.kind == Kind::AuthRequired => {
                 (Exit::Failed, "check --etcd-password-file, or use `e2d snapshot save` and `e2d snapshot export`")
@@ -44,12 +48,17 @@ pub(super) async fn save(site: &SiteConfig, path: &Utf8Path, format: Format) -> 
             SaveError::File(_) => (Exit::Failed, "name a file in a writable directory with enough free space"),
             SaveError::Database(_) => (Exit::Failed, "take the snapshot on another member"),
         };
-        Failure::with_hint(exit, error, format!("{path} was not written; {hint}")).reason(CoreCode::SnapshotFailed)
+        Failure::with_hint(exit, error, format!("{name} was not written; {hint}")).reason(CoreCode::SnapshotFailed)
     })?;
-    print(&match format {
+    if let Some(spool) = spool {
+        spool.send().await?;
+    }
+
+    let result = match format {
         Format::Json => json(&serde_json::json!({ "file": path, "revision": revision, "keys": keys }))?,
-        Format::Table => format!("Snapshot saved at {path}: {keys} keys at revision {revision}\n"),
-    })
+        Format::Table => format!("Snapshot saved at {name}: {keys} keys at revision {revision}\n"),
+    };
+    stream::report(path, &result)
 }
 
 /// Replaces `path` atomically with a verified snapshot of mode 0600.

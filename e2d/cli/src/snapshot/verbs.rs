@@ -85,7 +85,7 @@ impl SnapshotVerb {
 
 #[derive(Debug, Clone, Args)]
 pub struct SaveArgs {
-    /// Write a plain etcd snapshot to this file, as etcdctl does, instead of to the backup store
+    /// Write a plain etcd snapshot to this file, or - for stdout, instead of to the backup store
     #[arg(value_name = "FILE")]
     pub file: Option<Utf8PathBuf>,
 }
@@ -120,7 +120,7 @@ pub struct ExportArgs {
     /// Snapshot ID or ID prefix, or `latest`
     #[arg(value_name = "SNAPSHOT", default_value = "latest")]
     pub archive: SnapshotRef,
-    /// Destination: a new file, `file://DIR/` or `s3://BUCKET/PREFIX/`
+    /// Destination: a new file, - for stdout, `file://DIR/` or `s3://BUCKET/PREFIX/`
     #[arg(long, value_name = "FILE|URL")]
     pub to: Utf8PathBuf,
     #[command(flatten)]
@@ -133,7 +133,7 @@ pub struct ExportArgs {
 
 #[derive(Debug, Clone, Args)]
 pub struct ImportArgs {
-    /// Snapshot file or S3 object, or the URL of Go e2d's backups to import the latest [default: the backup store]
+    /// Snapshot file (- for stdin) or S3 object, or the URL of Go e2d's backups to import the latest [default: the backup store]
     #[arg(value_name = "SOURCE")]
     pub source: Option<String>,
     /// etcd CA key of the old cluster, to decrypt a Go e2d snapshot [default: the configured `ca-key`]

@@ -81,7 +81,7 @@ pub enum SnapshotVerb {
         /// Snapshot ID or ID prefix, or `latest`
         #[arg(value_name = "SNAPSHOT", default_value = "latest")]
         archive: SnapshotRef,
-        /// Destination: a new file, `file://DIR/` or `s3://BUCKET/PREFIX/`
+        /// Destination: a new file, - for stdout, `file://DIR/` or `s3://BUCKET/PREFIX/`
         #[arg(long, value_name = "FILE|URL")]
         to: Utf8PathBuf,
     },
@@ -94,7 +94,7 @@ pub enum SnapshotVerb {
     #[command(after_help = "Examples:\n  e2d snapshot import --old-ca-key /etc/kubernetes/etcd/pki/ca.key\n  \
         e2d snapshot import snapshot.db --snapshot-url s3://backups/new/")]
     Import {
-        /// Snapshot file or S3 object, or the URL of Go e2d's backups to import the latest [default: the backup store]
+        /// Snapshot file (- for stdin) or S3 object, or the URL of Go e2d's backups to import the latest [default: the backup store]
         #[arg(value_name = "SOURCE")]
         source: Option<String>,
         /// etcd CA key of the old cluster, to decrypt a Go e2d snapshot [default: the configured `ca-key`]
@@ -160,7 +160,7 @@ impl SaveFile {
         Arg::new("file")
             .value_name("FILE")
             .value_parser(value_parser!(Utf8PathBuf))
-            .help("Write a plain etcd snapshot to this file, as etcdctl does, instead of to the backup store")
+            .help("Write a plain etcd snapshot to this file, or - for stdout, instead of to the backup store")
     }
 }
 

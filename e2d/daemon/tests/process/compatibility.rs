@@ -37,6 +37,9 @@ fn snapshot_save_writes_a_file_that_etcdutl_restores() -> Result<()> {
     cluster.start_all()?;
     cluster.etcdctl(0, &["put", "a", "1"])?;
     ensure!(cluster.run_ok(0, &["snapshot", "save", &file])?.contains("at revision 2"));
+    let streamed = cluster.run(0, &["snapshot", "save", "-"])?;
+    ensure!(streamed.status.success(), "{}", String::from_utf8_lossy(&streamed.stderr));
+    ensure!(streamed.stdout.len() as u64 == fs_err::metadata(&file)?.len(), "stdout has more or less than the file");
     assert_eq!(fs_err::metadata(&file)?.mode() & 0o777, 0o600);
     let restore = ["snapshot", "restore", &file, "--data-dir", &into];
     run_command(Command::new(cluster.bin_dir().join("etcdutl")).args(restore))?;

@@ -89,6 +89,10 @@ pub fn path(text: &str) -> Result<Utf8PathBuf, ValueError> {
     if text.contains('\0') {
         return Err(ValueError::new("contains a NUL byte"));
     }
+    if text == "-" {
+        let hint = "this setting takes a path; for a file or directory of that name, write ./-";
+        return Err(ValueError::with_hint("standard input and output are not supported", hint));
+    }
     Ok(text.into())
 }
 
@@ -198,6 +202,12 @@ mod tests {
     #[test]
     fn path_is_non_empty_and_has_no_nul() {
         assert!(path("data").is_ok() && path("").is_err() && path("a\0b").is_err());
+    }
+
+    #[test]
+    fn path_is_not_a_standard_stream() {
+        assert!(path("-").is_err());
+        assert_eq!(path("./-"), Ok("./-".into()));
     }
 
     proptest! {

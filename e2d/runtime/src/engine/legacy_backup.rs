@@ -59,6 +59,13 @@ pub struct ImportSource {
     body: Box<dyn AsyncRead + Send + Unpin>,
 }
 
+impl ImportSource {
+    #[must_use]
+    pub fn stdin() -> Self {
+        Self { name: "standard input".to_owned(), body: Box::new(tokio::io::stdin()) }
+    }
+}
+
 /// Opens a directory or bucket of Go e2d backups.
 pub fn open_store(url: &Location, login: &AwsOptions) -> Result<LegacyStore, ImportError> {
     match url {
