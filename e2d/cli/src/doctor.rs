@@ -40,10 +40,11 @@ impl DoctorArgs {
     /// Runs all checks and prints the results.
     pub fn execute(&self) -> Result<(), Failure> {
         until_interrupted(async {
-            let checks = match Box::pin(agent::check(&self.run)).await? {
+            let mut checks = settings::misspelled(&self.run.raw_config(false, std::env::vars_os()));
+            checks.extend(match Box::pin(agent::check(&self.run)).await? {
                 Some(checks) => checks,
                 None => Box::pin(self.check_supervisor()).await?,
-            };
+            });
 
             print(&match self.output {
                 Format::Json => json(&serde_json::json!({ "checks": checks }))?,

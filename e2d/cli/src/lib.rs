@@ -112,7 +112,7 @@ fn log_each(warnings: &[Warning]) {
 fn print_warnings(given: &RawConfig) {
     static PRINTED: Once = Once::new();
     PRINTED.call_once(|| {
-        for Warning { message, hint } in config::suspicious_values(given) {
+        for Warning { message, hint } in [given.misspelled_variables(), config::suspicious_values(given)].concat() {
             output::note(&format!("warning: {}: {message}; {hint}", e2d_runtime::status::code::Code::ConfigWarning));
         }
     });

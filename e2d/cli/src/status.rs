@@ -10,7 +10,7 @@ use e2d_runtime::config::SiteConfig;
 use e2d_runtime::proto::{Health, StatusReply};
 use e2d_runtime::status::proof::Proof;
 use e2d_runtime::status::watch::{self, View};
-use e2d_runtime::status::{fix, health, offline, render};
+use e2d_runtime::status::{findings, fix, health, offline, render};
 use e2d_terminal::conventions::Flags as _;
 use jiff::Timestamp;
 
@@ -56,13 +56,17 @@ struct StatusJson<'a> {
     #[serde(flatten)]
     reply: &'a StatusReply,
     proof: Option<Proof>,
+    findings: Vec<Health>,
 }
 
 impl StatusArgs {
     /// Prints the status once, or on every change with `--watch`.
     pub fn execute(&self) -> Result<(), Failure> {
         let view = show(&self.site, self.watch, |view| match self.output {
-            Format::Json => json(&StatusJson { reply: &view.reply, proof: view.proof }),
+            Format::Json => {
+                let findings = findings::list(&view.reply, Timestamp::now());
+                json(&StatusJson { reply: &view.reply, proof: view.proof, findings })
+            }
             Format::Table => {
                 let mut reply = view.reply.clone();
                 if let Some(Health { next, .. }) = &mut reply.health {

@@ -22,6 +22,7 @@ use crate::config::AgentConfig;
 use crate::config::value;
 use crate::engine::replica::Replicator;
 use crate::engine::{Engine, allocator};
+use crate::status::findings::FindingLog;
 use crate::status::http::{self, Endpoints, ServerState};
 use crate::status::proof::Proof;
 use crate::status::space::Disks;
@@ -163,6 +164,8 @@ async fn listen(context: &Context, service: AdminService) -> Result<(), Failure>
 
     let disks = Arc::new(Disks::of_agent(config));
     tokio::spawn(disks.clone().watch(service.picture.clone(), context.engine.degraded.clone()));
+    tokio::spawn(FindingLog::watch(service.picture.clone()));
+    context.engine.degraded.check_environment();
 
     let listeners = [
         (config.metrics_addr, Endpoints::Agent { disks }, "--metrics-addr"),

@@ -23,6 +23,7 @@ pub enum Code {
     DataDirLocked,
     DataDiskMissing,
     ScratchDirUnusable,
+    VariableMisspelled,
     StateFileUnreadable,
     EtcdBinaryUnusable,
     EtcdArgRejected,

@@ -1,7 +1,7 @@
 //! Node and cluster status: collect, assess, render.
 //!
 //! `live` builds a `StatusReply` in the daemon, and `offline` builds one from disk when the daemon is down.
-//! [`health`] and [`render`] are pure functions of that reply.
+//! [`health`], [`findings`] and [`render`] are pure functions of that reply.
 
 mod advice;
 pub(crate) mod backups;
@@ -10,6 +10,7 @@ pub mod code;
 mod convert;
 pub(crate) mod degraded;
 pub mod disk;
+pub mod findings;
 pub mod fix;
 pub(crate) mod full_disk;
 pub mod health;

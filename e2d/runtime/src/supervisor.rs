@@ -32,6 +32,7 @@ use crate::code::Code;
 use crate::config::{Config, MetricsTransport, Network, RunConfig};
 use crate::engine::Etcd as _;
 use crate::node::disk::{files, mount};
+use crate::status::findings::FindingLog;
 use crate::status::http;
 use context::Context;
 use e2d_terminal::exit::{Exit, Failure};
@@ -247,7 +248,9 @@ async fn listen(context: &Context, service: admin::AdminService) -> Result<Vec<J
     let endpoints = http::Endpoints::All { data_dir: context.config.site.data_dir.clone(), disks: disks.clone() };
     let published = http::ServerState { published: service.picture.clone(), endpoints };
     let mut listeners = vec![tokio::spawn(socket), tokio::spawn(http::serve(metrics, tls, published))];
+    context.degraded.check_environment();
     listeners.extend([
+        tokio::spawn(FindingLog::watch(service.picture.clone())),
         tokio::spawn(disks.watch(service.picture.clone(), context.degraded.clone())),
         tokio::spawn(crate::engine::scratch::watch(context.config.site.clone(), context.degraded.clone())),
         tokio::spawn(crate::node::disk::defrag_leftovers::watch(context.data_dir.clone())),

@@ -1,17 +1,28 @@
-//! Compares the backup stores in `doctor`'s settings with those of the running daemon.
+//! Checks `doctor`'s settings for typos, and compares their backup stores with those of the running daemon.
 //!
 //! The daemon reports only their URLs. Master keys and credentials always come from the command's own settings.
 
 use camino::Utf8Path;
 use e2d_backup::store::RuleMode;
 use e2d_runtime::config::store::Location;
-use e2d_runtime::config::{AgentConfig, Replica, RunConfig};
+use e2d_runtime::config::{AgentConfig, RawConfig, Replica, RunConfig, Warning};
 use e2d_runtime::diagnostics::doctor::{Check, Status};
 use e2d_runtime::proto::StatusReply;
 
 const NO_STORE: &str = "none";
 const FIX: &str = "run `e2d doctor` with the daemon's --config, flags and environment; if you have changed them, \
     restart the daemon";
+
+/// Fails for each misspelled variable, because the other checks would pass without the setting that it was meant for.
+pub(super) fn misspelled(given: &RawConfig) -> Vec<Check> {
+    let check = |Warning { message, hint }| Check {
+        name: "settings".to_owned(),
+        status: Status::Fail,
+        detail: message,
+        fix: Some(hint),
+    };
+    given.misspelled_variables().into_iter().map(check).collect()
+}
 
 /// Points `config` at the daemon's backup store unless it names one, and returns a warning for each difference.
 pub(super) fn align(config: &mut RunConfig, is_store_named: bool, daemon: Option<&StatusReply>) -> Vec<Check> {

@@ -123,6 +123,21 @@ impl RawConfig {
             .collect()
     }
 
+    /// Returns a warning for each variable that is one typo away from that of a key, while that one is not set. Unlike
+    /// other unknown variables, it can hardly belong to another version or program.
+    #[must_use]
+    pub fn misspelled_variables(&self) -> Vec<Warning> {
+        let known: Vec<String> = keys::known().flat_map(Decl::variables).collect();
+        let given: Vec<_> = self.variables.iter().map(|(name, _)| name.to_string_lossy().into_owned()).collect();
+
+        let typo = |name: &String| {
+            let meant = known.iter().find(|variable| spelling::is_typo(name, variable) && !given.contains(variable))?;
+            let message = format!("unknown environment variable {name:?} is ignored");
+            Some(Warning { message, hint: format!("did you mean {meant}?") })
+        };
+        given.iter().filter(|name| !known.contains(name)).filter_map(typo).collect()
+    }
+
     /// Returns a warning for each `ETCDCTL_*` variable that would change how etcdctl connects, but not the agent.
     pub(super) fn ignored_etcdctl_variables(&self) -> Vec<Warning> {
         const PREFIXES: [&str; 4] = ["ETCDCTL_INSECURE", "ETCDCTL_DISCOVERY", "ETCDCTL_KEEPALIVE", "ETCDCTL_AUTH"];

@@ -16,7 +16,7 @@ the configuration once at startup; if it is invalid, e2d reports all errors toge
 * **The file** is TOML without sections. Keys are flag names without the leading `--`. An unknown key is an error,
   reported with its line number. `e2d generate config` prints a sample ([e2d.toml](e2d.toml)).
 * **An empty variable** (`E2D_X=`) counts as unset. An empty flag or file value counts as set, and is usually invalid.
-* **An unknown `E2D_*` variable** only logs a warning, because other tools and e2d versions may share the environment.
+* **An unknown `E2D_*` variable** only logs a warning, because other tools and e2d versions may share the environment. One that is a single typo away from an unset key also degrades the node with `VariableMisspelled`, and fails `e2d doctor`.
 * **Values are used as they are.** An environment file keeps a trailing `# comment`, and expands neither `$VARIABLE` nor `~`.
   These, stray quotes, and whitespace at either end cause a `ConfigWarning`, also in `AWS_*` variables.
 * **Aliases** in the same source, such as `--snapshot-url` and `--snapshot-backup-url`, must have the same value.

@@ -290,6 +290,22 @@ fn an_unknown_variable_is_a_warning() {
 }
 
 #[test]
+fn only_a_typo_of_a_variable_that_is_not_set_counts_as_misspelled() {
+    for (names, expected) in [
+        (&["E2D_SNAPSHOT_KEYFILE"][..], &["did you mean E2D_SNAPSHOT_KEY_FILE?"][..]),
+        (&["E2D_SNAPHSOT_URL"], &["did you mean E2D_SNAPSHOT_URL?"]),
+        (&["E2D_SNAPSHOT_KEYFILE", "E2D_SNAPSHOT_KEY_FILE"], &[]),
+        (&["E2D_PORT", "E2D_SERVICE_HOST", "E2D_UNIT", "E2D_CACHE", "E2D_ENV_DIRS", "E2D_CACERT"], &[]),
+    ] {
+        let given = RawConfig::new([], names.iter().map(|name| (name.into(), "x".into())));
+
+        let hints: Vec<String> = given.misspelled_variables().into_iter().map(|warning| warning.hint).collect();
+
+        assert_eq!(hints, expected, "{names:?}");
+    }
+}
+
+#[test]
 fn all_errors_are_reported_at_once() {
     let input = raw_config(
         &[("host", "here")],

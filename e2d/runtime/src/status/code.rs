@@ -27,6 +27,7 @@ pub enum Code {
     CorruptAlarmStuck,
     DeltasStalled,
     StoreUnknown,
+    StoreInDataDir,
     CertificateExpiring,
     CertificateExpired,
     CertificateNotYetValid,

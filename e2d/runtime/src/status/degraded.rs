@@ -1,6 +1,7 @@
 //! Conditions that put the cluster at risk. Each shows in `e2d status`, in the log and in `e2d_degraded`.
 
 use crate::code::{Code, remedy};
+use crate::config::RawConfig;
 use crate::proto::Condition;
 use e2d_core::base::code::Code as CoreCode;
 use std::collections::BTreeMap;
@@ -8,7 +9,7 @@ use std::fmt::Display;
 use std::sync::{Mutex, PoisonError};
 
 /// Returns the reason codes of all conditions, which are the labels of `e2d_degraded`.
-pub(crate) fn reasons() -> [String; 25] {
+pub(crate) fn reasons() -> [String; 26] {
     [
         Code::EtcdCrashLoop.to_string(),
         Code::PeerCertificateRejected.to_string(),
@@ -35,6 +36,7 @@ pub(crate) fn reasons() -> [String; 25] {
         Code::CaChangeStalled.to_string(),
         Code::RestoreFromIgnored.to_string(),
         Code::ScratchDirUnusable.to_string(),
+        Code::VariableMisspelled.to_string(),
     ]
 }
 
@@ -58,6 +60,12 @@ impl Degraded {
             tracing::info!(reason, "no longer degraded");
         }
         *before = messages;
+    }
+
+    /// Reports the variables of this process that were probably meant as settings, such as a master key.
+    pub(crate) fn check_environment(&self) {
+        let typos = RawConfig::new([], std::env::vars_os()).misspelled_variables();
+        self.set(Code::VariableMisspelled, typos.iter().map(|typo| format!("{}; {}", typo.message, typo.hint)));
     }
 
     /// Sets a condition until the result is dropped.

@@ -310,4 +310,4 @@ fn can_recover(reply: &StatusReply) -> bool {
 }
 
 #[cfg(test)]
-pub(super) mod tests;
+pub(crate) mod tests;

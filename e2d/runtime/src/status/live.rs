@@ -46,10 +46,14 @@ pub(crate) struct Daemon<'a> {
 }
 
 impl PublishedState {
+    pub(crate) fn aged_status(&self) -> StatusReply {
+        StatusReply { age_seconds: self.at.elapsed().as_secs(), ..self.status.clone() }
+    }
+
     /// Completes the published status with the fields that depend on the time of the request.
     pub(crate) fn to_reply(&self) -> StatusReply {
         let now = Timestamp::now();
-        let mut reply = StatusReply { age_seconds: self.at.elapsed().as_secs(), ..self.status.clone() };
+        let mut reply = self.aged_status();
         if let (Some(store), Some(lag)) = (&mut reply.store, metrics::lag(self, now)) {
             store.lag_revisions = Some(lag.revisions);
             store.lag_seconds = lag.seconds;

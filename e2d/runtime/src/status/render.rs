@@ -3,7 +3,7 @@
 use super::code::Code;
 use super::proof::Proof;
 use super::text::{self, duration};
-use super::{certificates, health, members};
+use super::{certificates, findings, health, members};
 use crate::proto::conventions::DaemonStatus as _;
 use crate::proto::{Condition, Database, Drill, Health, Lineage, Replica, StatusReply, Store};
 use indicatif::BinaryBytes;
@@ -39,12 +39,12 @@ pub fn status(reply: &StatusReply, proof: Option<Proof>, source: &str, now: Time
         lines.add("pending", &reply.resize);
     }
 
-    // List the problems that neither the headline nor a wait shows in full.
+    // List the findings that neither the headline nor a wait shows in full.
     let mut printed: BTreeSet<String> = waits(reply).into_iter().collect();
-    for Health { reason, message, .. } in health::problems(reply, now) {
+    for Health { state, reason, message, .. } in findings::list(reply, now) {
         let problem = format!("{reason}: {message}");
         if !headline.ends_with(&problem) && printed.insert(problem.clone()) {
-            lines.add("problem", &problem);
+            lines.add(if state == findings::WARNING { "warning" } else { "problem" }, &problem);
         }
     }
 
@@ -237,10 +237,6 @@ impl Lines {
         let Store { verified, archives, closed, left_out, newest_epoch, newest_revision, reaches_revision, .. } = store;
         self.add("backups", &store.url);
         let mut detail = |line: String| self.add("", &line);
-        let is_default_store = store.url.starts_with("file://") && store.url.ends_with("/e2d/store/");
-        if is_default_store {
-            detail("inside the data directory, and lost with it; set --snapshot-url".to_owned());
-        }
         if !store.trouble.is_empty() {
             detail(format!("error: {}", store.trouble));
         }

@@ -3,6 +3,7 @@
 
 mod compatibility;
 mod daemon_discovery;
+mod findings;
 mod first_hour;
 mod full_disk;
 mod guides;

@@ -7,7 +7,7 @@ use crate::code::Code;
 use crate::config::RunConfig;
 use crate::node::disk::files::{self, StateFiles};
 use crate::proto::{Health, StatusReply};
-use crate::status::{fix, health};
+use crate::status::{findings, fix, health};
 use e2d_core::base::code::Code as CoreCode;
 use e2d_core::base::quorum;
 use e2d_core::state::lineage::StoredMember;
@@ -45,13 +45,21 @@ fn lacks_access(reply: &StatusReply) -> bool {
     is_denied || reply.degraded.iter().any(|condition| failures.contains(&condition.reason))
 }
 
+/// Reports the daemon's health, with all its findings. The fix is that of the most severe one.
 pub(super) fn running(checks: &mut Checks, name: &str, reply: &StatusReply) {
-    let Health { state, reason, message, next } = health::assess(reply, Timestamp::now());
+    let now = Timestamp::now();
+    let Health { state, reason, message, next } = health::assess(reply, now);
+
+    let others =
+        findings::list(reply, now).into_iter().filter(|other| (&other.reason, &other.message) != (&reason, &message));
+    let others: Vec<String> = others.map(|other| format!("; also {}: {}", other.reason, other.message)).collect();
+    let message = message + &others.concat();
     if state == health::HEALTHY {
         return checks.ok(name, message);
     }
+
     let detail = format!("{state}: {reason}: {message}");
-    let fix = match fix::list(reply, Timestamp::now()).into_iter().find(|fix| fix.reason == reason) {
+    let fix = match fix::list(reply, now).into_iter().find(|fix| fix.reason == reason) {
         Some(fix) if fix.command.is_empty() => fix.message,
         // A fix with a command can discard data, so point to `e2d status`, which shows it in context.
         _ if next.is_empty() || next.starts_with("e2d doctor") => "see `e2d status`".to_owned(),
@@ -105,5 +113,84 @@ async fn stopped(checks: &mut Checks, config: &RunConfig) {
         checks.warn(NAME, detail, START);
     } else {
         checks.fail(NAME, format!("unavailable: {detail}"), START);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::diagnostics::page::{self, Mode, observe::Observed};
+    use crate::proto::{Certificate, Condition, Drill, Failure, Hold, Store};
+    use crate::status::findings::FindingLog;
+    use crate::status::health::tests::leader;
+    use crate::status::metrics::{self, PublishedState};
+    use crate::status::{degraded, render};
+
+    /// Returns a status for each source of findings, and one with many of them.
+    fn statuses() -> Vec<StatusReply> {
+        let condition = |reason: String| Condition { reason, message: "detail".into() };
+        let with_store = |store| StatusReply { store: Some(store), ..leader() };
+        let default_store = Store { url: "file:///data/e2d/store/".into(), ..Store::default() };
+        let failure = Failure { reason: "SnapshotFailed".into(), count: 3, retrying: true, ..Failure::default() };
+
+        let mut statuses = vec![
+            with_store(default_store.clone()),
+            with_store(Store { trouble: "detail".into(), ..Store::default() }),
+            with_store(Store { not_recorded: "detail".into(), ..Store::default() }),
+            with_store(Store { drill: Some(Drill { fault: "detail".into(), ..Drill::default() }), ..Store::default() }),
+            StatusReply { serves: false, ..leader() },
+            StatusReply { serves: false, waiting: vec![condition("QuorumLost".into())], ..leader() },
+            StatusReply { members_wanted: 5, ..leader() },
+            StatusReply { certificates: vec![Certificate::default()], ..leader() },
+            StatusReply { failures: vec![failure], ..leader() },
+            StatusReply {
+                alarms: vec!["NOSPACE".into()],
+                hold: Some(Hold::default()),
+                degraded: degraded::reasons().map(condition).into(),
+                ..with_store(default_store)
+            },
+        ];
+        statuses
+            .extend(degraded::reasons().map(|reason| StatusReply { degraded: vec![condition(reason)], ..leader() }));
+        statuses
+    }
+
+    /// Returns the text of each view. The log also has the waits and the degraded conditions, from where they begin.
+    fn views(status: &StatusReply, now: Timestamp) -> [(&'static str, String); 5] {
+        let mut checks = Checks::default();
+        running(&mut checks, NAME, status);
+
+        let observed = Observed { at: now, status: status.clone(), ..Observed::default() };
+        let published = PublishedState { status: status.clone(), ..PublishedState::default() };
+        let scrape = metrics::text(&published, now);
+
+        let mut log = FindingLog::default();
+        let logged = [log.next(status, now), log.next(status, now)];
+        [
+            ("status", render::status(status, None, "", now)),
+            ("page", page::render(&observed, Mode::Report).unwrap().html),
+            ("doctor", format!("{:?}", checks.0)),
+            ("metrics", scrape.lines().filter(|line| line.starts_with("e2d_finding{")).collect()),
+            ("log", format!("{logged:?} {:?} {:?}", status.degraded, status.waiting)),
+        ]
+    }
+
+    /// S21
+    #[test]
+    fn every_view_shows_the_findings_of_the_list_and_no_others() {
+        let now = Timestamp::now();
+        let reasons = |status: &StatusReply| findings::list(status, now).into_iter().map(|finding| finding.reason);
+        let all: Vec<String> = statuses().iter().flat_map(reasons).collect();
+
+        for status in statuses() {
+            let listed: Vec<String> = reasons(&status).collect();
+            assert!(!listed.is_empty(), "{status:?}");
+
+            for (view, text) in views(&status, now) {
+                for reason in &all {
+                    assert_eq!(text.contains(reason), listed.contains(reason), "{reason} in the {view}: {text}");
+                }
+            }
+        }
     }
 }

@@ -5,6 +5,7 @@ use super::observe::Observed;
 use crate::code::Code;
 use crate::proto::conventions::DaemonStatus as _;
 use crate::proto::{Drill, StatusReply, Store};
+use crate::status::findings;
 use crate::status::text::duration;
 use jiff::Timestamp;
 use serde::Serialize;
@@ -85,6 +86,9 @@ fn unreported(status: &StatusReply) -> String {
 fn lag(status: &StatusReply) -> Figure {
     let store = status.store.as_ref();
     let (value, detail, warns) = match store.map(|store| (store.lag_revisions, store.lag_seconds)) {
+        Some((Some(0), _)) if findings::default_store(status).is_some() => {
+            ("0 s".into(), "every write is backed up, but only in the data directory".into(), true)
+        }
         Some((Some(0), _)) => ("0 s".into(), "every write is backed up".into(), false),
         Some((Some(revisions), Some(seconds))) => {
             let is_high = seconds > HIGH_LAG_SECONDS;

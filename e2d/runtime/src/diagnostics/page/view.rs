@@ -7,7 +7,7 @@ use crate::node::journal::Entry;
 use crate::proto::conventions::DaemonStatus as _;
 use crate::proto::{Database, Health, Member, StatusReply};
 use crate::status::members::State;
-use crate::status::{health, render};
+use crate::status::{findings, health, render};
 use e2d_core::base::quorum;
 use indicatif::BinaryBytes;
 use serde::Serialize;
@@ -19,7 +19,7 @@ pub(super) struct View<'a> {
     name: &'a str,
     status: &'a StatusReply,
     health: Health,
-    /// The problems other than `health`.
+    /// The findings other than `health`.
     problems: Vec<Health>,
     /// The waits that are not shown as problems.
     waits: Vec<String>,
@@ -64,7 +64,8 @@ pub(super) fn of(observed: &Observed) -> View<'_> {
     let mut problems = problems(observed);
     let mut waits = render::waits(status);
     waits.retain(|wait| !problems.iter().any(|problem| wait.ends_with(&problem.message)));
-    let health = if problems.is_empty() { health::assess(status, *at) } else { problems.remove(0) };
+    let first_problem = problems.iter().position(|finding| finding.state != findings::WARNING);
+    let health = first_problem.map_or_else(|| health::assess(status, *at), |first| problems.remove(first));
 
     let names = &timeline.names;
     let has_routine_steps = timeline.rows.iter().any(|row| row.is_routine);
@@ -89,9 +90,9 @@ pub(super) fn of(observed: &Observed) -> View<'_> {
     }
 }
 
-/// Lists this node's problems, then those that only the leader sees, such as failing backups.
+/// Lists this node's findings, then the problems that only the leader sees, such as failing backups.
 fn problems(observed: &Observed) -> Vec<Health> {
-    let mut problems = health::problems(&observed.status, observed.at);
+    let mut problems = findings::list(&observed.status, observed.at);
     for problem in observed.leader.iter().flat_map(|leader| health::problems(leader, observed.at)) {
         if problems.iter().all(|known| known.reason != problem.reason) {
             let message = format!("on the leader: {}", problem.message);

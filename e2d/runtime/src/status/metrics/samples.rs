@@ -3,10 +3,11 @@
 use super::{MAX_AGE, PublishedState};
 use crate::code::Code;
 use crate::proto::conventions::DaemonStatus as _;
-use crate::status::degraded;
 use crate::status::space::Need;
+use crate::status::{degraded, findings};
 use e2d_gossip::{Counters, Rejection};
 use jiff::Timestamp;
+use std::collections::BTreeSet;
 
 /// One value of one metric.
 #[derive(Clone, Debug, PartialEq)]
@@ -89,6 +90,10 @@ pub(super) fn collect(published: &PublishedState, now: Timestamp) -> Vec<Sample>
     for reason in degraded::reasons() {
         let is_active = published.status.degraded.iter().any(|condition| condition.reason == reason);
         samples.labelled("e2d_degraded", vec![("reason", reason)], u64::from(is_active));
+    }
+    let listed = findings::list(&published.aged_status(), now);
+    for (reason, state) in listed.into_iter().map(|finding| (finding.reason, finding.state)).collect::<BTreeSet<_>>() {
+        samples.labelled("e2d_finding", vec![("reason", reason), ("state", state)], 1u64);
     }
     for certificate in &published.status.certificates {
         let name = vec![("certificate", certificate.kind.clone())];

@@ -39,6 +39,11 @@ pub const ALL: &[Metric] = &[
         &["reason"],
         "1 while the condition with this reason code is active, else 0; covers only some of the causes that `e2d status` reports",
     ),
+    gauge(
+        "e2d_finding",
+        &["reason", "state"],
+        "1 for each finding that `e2d status` reports, with its state: unavailable, degraded or warning; absent otherwise",
+    ),
     gauge("e2d_agent_writer", &[], "1 if this agent holds the writer's lease, 0 on a standby; only `e2d agent` has it"),
     gauge(
         "e2d_agent_healthy",
