@@ -9,6 +9,7 @@ mod conventions;
 mod env;
 mod generated;
 mod help;
+mod mistakes;
 mod precedence;
 mod restores;
 mod snapshot_format;
