@@ -44,7 +44,7 @@ impl RawConfig {
             environment.into_iter().partition(|(name, value)| ours(name) && !value.is_empty());
         variables.sort();
         let cloud_warnings = others.iter().filter_map(|(name, value)| suspicious::cloud_variable(name, value));
-        let aws_warnings = cloud_warnings.chain(suspicious::half_aws_key(&others)).collect();
+        let aws_warnings = cloud_warnings.chain(suspicious::missing_aws_secret(&others)).collect();
         let etcd_warnings = others.iter().filter_map(|(name, _)| suspicious::etcd_variable(name)).collect();
 
         let mut etcdctl = others;

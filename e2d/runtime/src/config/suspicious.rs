@@ -77,20 +77,16 @@ pub(super) fn cloud_variable(name: &OsStr, value: &OsStr) -> Option<Warning> {
     })
 }
 
-/// Warns about half of an access key, which the AWS SDK skips without a word.
-pub(super) fn half_aws_key(environment: &[(OsString, OsString)]) -> Option<Warning> {
-    const ID: &str = "AWS_ACCESS_KEY_ID";
-    const SECRET: &str = "AWS_SECRET_ACCESS_KEY";
+/// Warns about an access key ID without its secret, which the AWS SDK skips without a word.
+pub(super) fn missing_aws_secret(environment: &[(OsString, OsString)]) -> Option<Warning> {
     let is_set = |wanted: &str| environment.iter().any(|(name, value)| name == wanted && !value.is_empty());
 
     // The SDK also reads the secret from its name without the prefix.
-    let (given, missing) = match (is_set(ID), is_set(SECRET)) {
-        (true, false) if !is_set("SECRET_ACCESS_KEY") => (ID, SECRET),
-        (false, true) => (SECRET, ID),
-        _ => return None,
-    };
-    let message = format!("variable {given} is ignored, because {missing} is not set");
-    Some(Warning { message, hint: "set both, or neither".into() })
+    let has_secret = is_set("AWS_SECRET_ACCESS_KEY") || is_set("SECRET_ACCESS_KEY");
+    (is_set("AWS_ACCESS_KEY_ID") && !has_secret).then(|| Warning {
+        message: "variable AWS_ACCESS_KEY_ID is ignored, because AWS_SECRET_ACCESS_KEY is not set".into(),
+        hint: "set both, or neither".into(),
+    })
 }
 
 /// Warns about a setting of plain etcd, which e2d's etcd does not inherit.

@@ -54,7 +54,6 @@ fn incomplete_cloud_credentials_are_named_without_their_values() {
     let store = StoreFixture::new();
     for (name, value, expected) in [
         ("AWS_ACCESS_KEY_ID", "hunter2", "AWS_SECRET_ACCESS_KEY is not set"),
-        ("AWS_SECRET_ACCESS_KEY", "hunter2", "AWS_ACCESS_KEY_ID is not set"),
         (
             "AZURE_STORAGE_SAS_TOKEN",
             "https://acme.invalid/backups?sig=hunter2",

@@ -160,7 +160,7 @@ mod tests {
         let mut checks = Checks::default();
         running(&mut checks, NAME, status);
 
-        let observed = Observed { at: now, status: status.clone(), ..Observed::default() };
+        let observed = Observed::of_status(status.clone(), now);
         let published = PublishedState { status: status.clone(), ..PublishedState::default() };
         let scrape = metrics::text(&published, now);
 

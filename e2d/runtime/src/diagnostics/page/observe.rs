@@ -65,3 +65,10 @@ async fn leader(daemon: Option<AdminClient<Channel>>, status: &StatusReply) -> O
     let call = daemon.status(Target::Leader.request(StatusRequest {}));
     Some(tokio::time::timeout(LEADER_TIMEOUT, call).await.ok()?.ok()?.into_inner())
 }
+
+#[cfg(test)]
+impl Observed {
+    pub(crate) fn of_status(status: StatusReply, at: Timestamp) -> Self {
+        Self { at, status, ..Self::default() }
+    }
+}
