@@ -322,7 +322,8 @@ mod slow {
             cluster.wait_health(n, "unavailable: QuotaExceeded")?;
         }
         let because = "the test fills the quota";
-        cluster.finish(&base_log_gate().allow("NoSpaceAlarm", because).allow("QuotaExceeded", because))
+        let exhausted = "etcd quota is exhausted; delete keys or raise the quota";
+        cluster.finish(&base_log_gate().allow("NoSpaceAlarm", because).allow(exhausted, because))
     }
 
     /// S13 S21: a snapshot taken during a NOSPACE alarm can be restored. The restored alarm would keep the epoch from going
