@@ -5,12 +5,14 @@ use super::target::{Confirm, TargetArgs, timeout};
 use super::up::KubeconfigPaths;
 use anyhow::Result;
 use clap::{Args, Subcommand};
+use control_plane_runtime::code::Code;
 use control_plane_runtime::deploy::deployed::Target;
 use control_plane_runtime::deploy::operation::Lock;
 use control_plane_runtime::deploy::rotation::{self, Credential, Options, Phase, Rotation, Selection};
 use e2d_terminal::conventions::Flags as _;
 use e2d_terminal::exit::Failure;
 use e2d_terminal::output;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 /// Subcommands of `rotate`.
@@ -118,7 +120,8 @@ impl StartArgs {
         let planned = Box::pin(rotation::to_start(target, &record, &selection)).await?;
         if planned.phase() > last {
             let phase = planned.phase();
-            return print(&format!("the rotation has reached the phase `{phase}`\nNext: {}\n", phase.command().line()));
+            let next = phase.command().line();
+            return print(&format!("the next step of the rotation is in the phase `{phase}`\nNext: {next}\n"));
         }
 
         print(&rotation::preview(&planned, last))?;
@@ -134,7 +137,7 @@ impl StartArgs {
             print(&rotation::summary(&planned, Phase::Trust, &target.name))?;
 
             self.common.confirm.ask("Continue, and switch to the new credentials?")?;
-            self.advance(target, &Selection { restart: false, ..selection }, last).await?;
+            self.advance(target, &Selection { only: BTreeSet::new(), restart: false }, last).await?;
         } else {
             self.advance(target, &selection, last).await?;
         }
@@ -177,7 +180,17 @@ impl FinishArgs {
 
 impl Common {
     async fn check_dependents(&self, target: &Target, planned: &Rotation) -> Result<()> {
-        if self.force { Ok(()) } else { Box::pin(rotation::check_dependents(target, planned)).await }
+        // A forced run prints its warnings when it reaches the check.
+        if self.force && !self.dry_run {
+            return Ok(());
+        }
+
+        match Box::pin(rotation::check_dependents(target, planned)).await {
+            Err(error) if self.force && Code::of(&error) == Code::CredentialInUse => {
+                print(&format!("\nwarning: {error}\n"))
+            }
+            result => result,
+        }
     }
 
     async fn advance(&self, target: &Target, lock: &Lock, last: Phase) -> Result<()> {
@@ -187,7 +200,9 @@ impl Common {
 
         // The hints of a failed roll name only `control-plane roll`.
         Box::pin(rotation::advance(target, lock, last, &options)).await.inspect_err(|_| {
-            output::note(&format!("the rotation is unfinished; `{}` continues it", last.command().line()));
+            if let Some(rotation) = lock.record().rotation {
+                output::note(&format!("the rotation is unfinished; `{}` continues it", rotation.next_command_line()));
+            }
         })
     }
 }

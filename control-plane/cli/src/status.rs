@@ -6,7 +6,7 @@ use control_plane_runtime::code::Code;
 use control_plane_runtime::deploy::deployed::Deployed;
 use control_plane_runtime::deploy::disks;
 use control_plane_runtime::deploy::maintenance::Clients;
-use control_plane_runtime::deploy::rotation::RotationStatus;
+use control_plane_runtime::deploy::rotation::{RotationStatus, admin_ca_problems};
 use control_plane_runtime::deploy::status::{Status, Summary};
 use e2d_terminal::exit::{Exit, Failure};
 use e2d_terminal::output;
@@ -45,6 +45,7 @@ impl StatusArgs {
                 locked_by: state.holder.filter(|holder| !holder.has_exited()),
                 released_disks,
                 rotation: RotationStatus::new(state.record.rotation.as_ref(), &clients.secrets),
+                admin_ca_problems: Box::pin(admin_ca_problems(&clients, &world)).await,
                 outputs: deployed.features,
             };
             Ok(Status::new(summary, &world, &state.record))

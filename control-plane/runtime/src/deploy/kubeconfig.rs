@@ -4,8 +4,8 @@ use crate::cluster::{Cluster, ClusterFile};
 use crate::code::Code;
 use crate::error::Coded;
 use crate::node::controller::SharedSecrets;
-use crate::support::bundle;
 use crate::support::input::yaml::Node;
+use crate::support::{admin_ca, bundle};
 use anyhow::{Context as _, Result, bail, ensure};
 use camino::Utf8Path;
 use control_plane_stack::Outputs;
@@ -64,6 +64,11 @@ impl Endpoint<'_> {
 
     /// Renders a cluster-admin kubeconfig. Reuses the certificate in the file `existing` until it is due for renewal.
     pub fn admin(&self, secrets: &SharedSecrets, existing: Option<&Utf8Path>) -> Result<Zeroizing<String>> {
+        // No command could revoke a certificate that the Kubernetes CA has signed in its place.
+        if let Some(damage) = secrets.admin_ca_damage() {
+            return Err(Code::InvalidClusterCa.error(damage).hint(admin_ca::REPAIR).into());
+        }
+
         // A cluster from an earlier release has no admin CA until its Kubernetes CA has been rotated.
         let ca = secrets.admin_ca().unwrap_or_else(|| secrets.ca(ClusterCa::Kubernetes));
         let ca = ca.map_err(|error| coded(Code::InvalidClusterCa, &error))?;
@@ -269,6 +274,22 @@ pub(super) mod tests {
 
         add_ca(&mut secrets, "pki/admin-ca");
         assert_eq!(renew(path, &secrets, Some(24)).issuer.common_name(), "pki/admin-ca");
+    }
+
+    #[test]
+    fn the_kubernetes_ca_does_not_sign_in_place_of_a_damaged_admin_ca() {
+        let (file, server) = (&ClusterFile::local(443), "https://192.0.2.1".into());
+        let endpoint = Endpoint { file, cluster: &file.clusters[0], name: "a", server, tls_server_name: None };
+        let mut secrets = SharedSecrets::default();
+        add_ca(&mut secrets, "pki/ca");
+
+        secrets.set(admin_ca::BUNDLE, &secrets.get(CA_BUNDLE));
+        let error = endpoint.admin(&secrets, None).unwrap_err();
+        assert!(error.to_string().contains("pki/admin-ca.key is missing"), "{error}");
+
+        secrets.set(admin_ca::KEY, "damaged");
+        let error = endpoint.admin(&secrets, None).unwrap_err();
+        assert!(error.to_string().contains("not a usable admin CA"), "{error}");
     }
 
     /// S22: merging replaces only the entries with the same name, and rejects a file that is not a kubeconfig.

@@ -24,14 +24,15 @@ pub use plan::{Command, Phase};
 pub use record::Rotation;
 pub use report::{RotationStatus, preview, summary};
 pub use revoke::{check_revocable, revoke_admins};
+pub use verify::admin_ca_problems;
 
 use crate::code::Code;
 use crate::deploy::deployed::{Deployed, Target};
 use crate::deploy::maintenance::Clients;
 use crate::deploy::operation::{Lock, Record};
 use crate::node::controller::{SharedSecrets, add_pool_key};
-use crate::support::pool_key;
 use crate::support::progress::{self, Progress};
+use crate::support::{kube_client, pool_key};
 use anyhow::{Error, Result};
 use apply::{Executor, Outcome};
 use camino::Utf8PathBuf;
@@ -122,7 +123,7 @@ pub async fn advance(target: &Target, lock: &Lock, last: Phase, options: &Option
         }
 
         let executor = Executor { deployed: &deployed, lock, rotation: &rotation, options };
-        let stale = retry(options.timeout, step.phase.command().line(), async || executor.apply(step).await).await?;
+        let stale = retry(options.timeout, rotation.next_command_line(), async || executor.apply(step).await).await?;
 
         rotation.complete(step, stale, Timestamp::now());
         let unfinished = rotation.remaining().next().is_some().then_some(rotation);
@@ -138,7 +139,9 @@ async fn retry<T>(timeout: Duration, command: &str, attempt: impl AsyncFn() -> R
         let cause = match Box::pin(attempt()).await {
             Ok(Outcome::Done(value)) => return Ok(value),
             Ok(Outcome::Waiting(cause)) => cause,
-            Err(error) if is_transient(&error) => format!("{error:#}"),
+            Err(error) if is_transient(&error) => {
+                error.downcast_ref().map_or_else(|| format!("{error:#}"), kube_client::describe)
+            }
             Err(error) => return Err(error),
         };
 

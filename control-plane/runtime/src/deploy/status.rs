@@ -48,6 +48,8 @@ pub struct Summary {
     pub released_disks: Option<Vec<ReleasedDisk>>,
     pub rotation: Option<RotationStatus>,
     #[serde(skip)]
+    pub admin_ca_problems: Vec<Problem>,
+    #[serde(skip)]
     pub outputs: FeatureOutputs,
 }
 
@@ -91,6 +93,7 @@ impl Status {
             problems.extend(world.controllers.iter().filter_map(|one| health::ec2(one).err()));
             problems.extend(api_targets::problems(world));
             problems.extend(features::problems(world));
+            problems.extend(summary.admin_ca_problems.iter().cloned());
         }
 
         let has_ready_api_server = !world.api_versions().is_empty();

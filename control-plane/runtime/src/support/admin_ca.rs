@@ -13,6 +13,7 @@ use jiff::Timestamp;
 
 pub(crate) const BUNDLE: &str = ADMIN_CA_FILES[0];
 pub(crate) const KEY: &str = ADMIN_CA_FILES[1];
+pub(crate) const REPAIR: &str = "replace the admin CA with `control-plane revoke-admins`";
 
 /// Creates the admin CA of a new cluster, unless the store has one. The caller must hold the operation lock.
 ///

@@ -72,7 +72,7 @@ impl Executor<'_> {
         }
 
         for dependent in found {
-            output::note(&format!("warning: {}: {dependent}", Code::CredentialInUse));
+            progress::line(&format!("warning: {}: {dependent}", Code::CredentialInUse));
         }
         Ok(())
     }
@@ -132,11 +132,10 @@ impl Executor<'_> {
 
         let message = format!("the API server refuses to rewrite these Secrets: {}", refused.join("; "));
         if self.options.force {
-            output::note(&format!("warning: {}: {message}", Code::CredentialInUse));
+            progress::line(&format!("warning: {}: {message}", Code::CredentialInUse));
             return Ok(());
         }
-        let hint =
-            "exempt them from the policy that refuses the update, or pass --force to leave them under the old key";
+        let hint = "fix the webhook or policy that refuses the update, or pass --force to leave them under the old key";
         Err(Code::CredentialInUse.error(message).hint(hint).into())
     }
 }

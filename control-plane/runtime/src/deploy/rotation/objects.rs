@@ -6,7 +6,7 @@ use crate::deploy::maintenance::Clients;
 use crate::node::controller::SharedSecrets;
 use crate::support::{admin_ca, bundle, concurrent, kube_client, progress};
 use addons::ADDON_LABEL;
-use anyhow::{Context as _, Result};
+use anyhow::Result;
 use e2d_pki::PrivateKey;
 use e2d_pki::cluster::{ClusterCa, SERVICE_ACCOUNT_KEY_FILES};
 use k8s_openapi::api::core::v1::{ConfigMap, Secret};
@@ -53,14 +53,13 @@ pub(super) async fn renew_addon_tokens(client: &Client, secrets: &SharedSecrets)
 
 /// Removes what etcd still has of credentials that the secret store has dropped. A restore brings these back.
 pub(crate) async fn remove_remnants(clients: &Clients) -> Result<()> {
-    let client = clients.admin.client().await?;
-    prune_extension_trust(&client, &clients.secrets).await?;
+    prune_extension_trust(clients).await?;
 
     // The ID of a key in another PEM format is unknown, so its tokens could be mistaken for dead ones.
     let verifying_keys = clients.secrets.get(VERIFYING_KEYS);
     let accepted = key_ids(&verifying_keys);
     if accepted.len() == verifying_keys.matches("-----BEGIN").count() {
-        renew_tokens(&client, ListParams::default(), &accepted).await?;
+        renew_tokens(&clients.admin.client().await?, ListParams::default(), &accepted).await?;
     }
     Ok(())
 }
@@ -81,7 +80,12 @@ async fn renew_tokens(client: &Client, params: ListParams, kept: &[String]) -> R
         {
             Ok(_) => progress::line(&format!("renewed the token in Secret {namespace}/{name}")),
             Err(error) if kube_client::is_stale(&error) => {}
-            Err(error) => return Err(error).with_context(|| format!("cannot renew Secret {namespace}/{name}")),
+            Err(error) if is_transient(&error) => return Err(error.into()),
+            // An outdated token is no risk once its key is dropped, and until then the check of dependents names it.
+            Err(error) => progress::line(&format!(
+                "warning: cannot renew the token in Secret {namespace}/{name}, so delete and recreate that Secret: {}",
+                kube_client::describe(&error)
+            )),
         }
     }
     Ok(())
@@ -89,11 +93,11 @@ async fn renew_tokens(client: &Client, params: ListParams, kept: &[String]) -> R
 
 /// API servers add their CAs to [`EXTENSION_TRUST`], but remove one only when it expires. Until then, the holder of an
 /// old CA's key could act as any user towards an extension API server.
-async fn prune_extension_trust(client: &Client, secrets: &SharedSecrets) -> Result<()> {
-    let api = Api::<ConfigMap>::namespaced(client.clone(), "kube-system");
+pub(super) async fn prune_extension_trust(clients: &Clients) -> Result<()> {
+    let api = Api::<ConfigMap>::namespaced(clients.admin.client().await?, "kube-system");
     let Some(config_map) = api.get_opt(EXTENSION_TRUST).await? else { return Ok(()) };
 
-    let changes = pruned_bundles(&config_map.data.clone().unwrap_or_default(), secrets);
+    let changes = pruned_bundles(&config_map.data.clone().unwrap_or_default(), &clients.secrets);
     if changes.is_empty() {
         return Ok(());
     }
@@ -125,6 +129,8 @@ fn pruned_bundles(data: &BTreeMap<String, String>, secrets: &SharedSecrets) -> B
 /// Returns whether the same request may succeed later.
 pub(super) fn is_transient(error: &kube::Error) -> bool {
     match error {
+        // The status 500 is that of an admission webhook that is down, which may well last.
+        kube::Error::Api(status) if status.message.contains("failed calling webhook") => false,
         kube::Error::Api(status) => status.code >= 500 || [409, 410, 429].contains(&status.code),
         _ => true,
     }

@@ -9,6 +9,7 @@ use crate::deploy::maintenance::{Problem, World, health};
 use crate::deploy::operation::{Activity, Record};
 use crate::deploy::status::unfinished;
 use crate::node::controller::SharedSecrets;
+use crate::support::admin_ca;
 use control_plane_aws::Group;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -153,7 +154,14 @@ pub(super) fn start(request: &Request<'_>, selection: &Selection) -> Result<Rota
         return Ok(rotation.clone());
     }
 
-    let credentials = select(&selection.only, has_admin_ca)?;
+    if let Some(damage) = secrets.admin_ca_damage() {
+        return Err(Problem::new(Code::InvalidClusterCa, damage, admin_ca::REPAIR));
+    }
+
+    // A restart includes the credentials of the abandoned rotation, because the cluster still accepts their old keys.
+    let abandoned = record.rotation.iter().flat_map(|rotation| &rotation.credentials);
+    let credentials = select(&selection.only.iter().chain(abandoned).copied().collect(), has_admin_ca)?;
+
     check_settled(world, record)?;
     check_secrets_in_use(world, secrets)?;
     Ok(Rotation { credentials, ..Rotation::default() })

@@ -39,6 +39,14 @@ impl Rotation {
         self.phase().command()
     }
 
+    /// Returns the command that continues the rotation without cutting off a client that has yet to be updated.
+    pub fn next_command_line(&self) -> &'static str {
+        if self.phase() == Phase::Trust && self.needs_distribution() {
+            return "control-plane rotate start --trust-only";
+        }
+        self.next_command().line()
+    }
+
     /// Returns whether the phase `issue` cuts off clients that only the operator can update: those with a copy of a
     /// kubeconfig, and advertisers with a copy of the pool key.
     pub fn needs_distribution(&self) -> bool {

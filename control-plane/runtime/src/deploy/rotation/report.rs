@@ -33,7 +33,7 @@ impl RotationStatus {
     pub fn new(rotation: Option<&Rotation>, secrets: &SharedSecrets) -> Option<Self> {
         if let Some(rotation) = rotation {
             let credentials = rotation.credentials.iter().copied().collect();
-            let next_command = rotation.next_command().line().into();
+            let next_command = rotation.next_command_line().into();
             return Some(Self { credentials, phase: Some(rotation.phase()), next_command });
         }
 
@@ -47,7 +47,7 @@ impl fmt::Display for RotationStatus {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let credentials = join(&self.credentials, ", ");
         match self.phase {
-            Some(phase) => write!(f, "phase `{phase}` of {credentials}"),
+            Some(phase) => write!(f, "{credentials}; the next step is in the phase `{phase}`"),
             None => write!(f, "not recorded, but the cluster accepts an old {credentials}"),
         }
     }

@@ -7,8 +7,8 @@ use super::{read_secrets, staged};
 use crate::code::Code;
 use crate::deploy::backups::LINEAGE_OBJECT;
 use crate::deploy::deployed::Target;
-use crate::deploy::maintenance::{Clients, World, health, summarize};
-use crate::support::{bundle, kube_client};
+use crate::deploy::maintenance::{Clients, Problem, World, health, summarize};
+use crate::support::{admin_ca, bundle, kube_client};
 use anyhow::{Context as _, Result};
 use e2d_core::base::id::Digest;
 use e2d_core::state::lineage::Lineage;
@@ -19,17 +19,23 @@ use kube::ResourceExt as _;
 use kube::api::{Api, ListParams};
 use zeroize::Zeroizing;
 
+pub(super) const UPDATE_ADMIN_CA: &str = "read `journalctl --unit kube-admin-ca` on that controller, or replace it with \
+                                          `control-plane roll --controllers --force`";
+
 pub(super) async fn phase(clients: &Clients, rotation: &Rotation, phase: Phase) -> Result<Option<String>> {
     let target = &clients.deployed.target;
     let world = Box::pin(clients.observe()).await?;
     if let Err(problem) = health::cluster(&world, None) {
         return Ok(Some(problem.message));
     }
-    plan::check_secrets_in_use(&world, &read_secrets(target).await?)?;
+    let secrets = read_secrets(target).await?;
+    plan::check_secrets_in_use(&world, &secrets)?;
 
     let new = staged::read_new(target, rotation).await?;
-    for credential in staged::CLIENT_CAS {
-        let Some(accepted) = new.get(&credential).map(Material::ca).transpose()? else { continue };
+    for credential in staged::CLIENT_CAS.into_iter().filter(|credential| rotation.has(*credential)) {
+        // After a revocation, the admin CA in the store has taken the place of the rotation's.
+        let accepted = new.get(&credential).map(Material::ca).or_else(|| credential.signing_ca(&secrets));
+        let accepted = accepted.with_context(|| format!("the secret store has no {credential}"))??;
         let refused = if phase == Phase::Drop { staged::read_old(target, credential).await? } else { None };
 
         if let Some(pending) = client_cas(clients, &world, &accepted, refused.as_ref()).await {
@@ -67,6 +73,25 @@ pub(super) async fn client_cas(
         }
     }
     None
+}
+
+/// Reports an admin CA that cannot sign, and each serving controller that has not taken up the one in the store.
+pub async fn admin_ca_problems(clients: &Clients, world: &World) -> Vec<Problem> {
+    if let Some(damage) = clients.secrets.admin_ca_damage() {
+        return vec![Problem::new(Code::InvalidClusterCa, damage, admin_ca::REPAIR)];
+    }
+    let Some(Ok(ca)) = clients.secrets.admin_ca() else { return Vec::new() };
+
+    let mut problems = Vec::new();
+    for controller in world.controllers.iter().filter(|controller| controller.api.is_ok()) {
+        let message = match clients.admin.accepts(controller.address, &ca).await {
+            Ok(true) => continue,
+            Ok(false) => format!("{controller} has an outdated admin CA, and so may accept revoked certificates"),
+            Err(error) => format!("cannot check the admin CA of {controller}: {error:#}"),
+        };
+        problems.push(Problem::new(Code::AdminCaNotUpdated, message, UPDATE_ADMIN_CA));
+    }
+    problems
 }
 
 /// Checks the `ConfigMap` of each namespace from which Pods take the Kubernetes CA. Many read it only when they start.

@@ -4,7 +4,7 @@ use super::{CONFIG_DIR, Controller};
 use crate::code::Code;
 use crate::node::controller::controller_manager::KEYS;
 use crate::node::tree::{File, Private};
-use crate::support::pool_key;
+use crate::support::{bundle, pool_key};
 use aws_lc_rs::digest::{Context, SHA256};
 use control_plane_aws::{AwsError, ErrorKind};
 use control_plane_services::{KeyError, PoolKey};
@@ -90,6 +90,28 @@ impl SharedSecrets {
         let [bundle, key] = ADMIN_CA_FILES;
         let key = self.values.get(key)?;
         Some(Ca::from_pem(self.get(bundle).as_bytes(), key.as_bytes()))
+    }
+
+    /// Returns why the admin CA cannot sign, if the cluster has one.
+    pub(crate) fn admin_ca_damage(&self) -> Option<String> {
+        let [bundle, key] = ADMIN_CA_FILES;
+        match self.admin_ca() {
+            Some(Ok(_)) => None,
+            Some(Err(error)) => Some(format!("the secrets {bundle} and {key} are not a usable admin CA: {error}")),
+            // A rotation introduces the certificate before the key. Its finish revokes what the old CA signs meanwhile.
+            None if self.get(bundle).is_empty() || self.signs_with_outgoing_ca() => None,
+            None => Some(format!("the secret {key} is missing")),
+        }
+    }
+
+    /// Returns whether a rotation has added a successor of the Kubernetes CA that signs.
+    fn signs_with_outgoing_ca(&self) -> bool {
+        let Ok(signer) = self.ca(ClusterCa::Kubernetes) else { return false };
+        let signer = signer.certificate();
+
+        let trusted = bundle::parse(&self.get(&format!("{}.crt", ClusterCa::Kubernetes.stem())));
+        let newest = trusted.iter().rfind(|ca| bundle::is_same_series(&ca.subject, &signer.subject));
+        newest.is_some_and(|newest| newest.der() != signer.der())
     }
 
     /// Returns the gossip key that e2d accepts but does not encrypt with. There is one only during a rotation.

@@ -107,6 +107,17 @@ async fn a_rotation_in_progress_is_continued_unless_it_is_restarted() {
 }
 
 #[tokio::test]
+async fn a_restart_includes_the_credentials_of_the_abandoned_rotation() {
+    let mut case = Case::new().await;
+    case.record.rotation = Some(case.start(&[Credential::EtcdCa], false).unwrap());
+
+    assert_eq!(case.start(&[], true).unwrap().credentials, [Credential::EtcdCa].into());
+
+    let widened = case.start(&[Credential::AdminCa], true).unwrap();
+    assert_eq!(widened.credentials, [Credential::AdminCa, Credential::EtcdCa].into());
+}
+
+#[tokio::test]
 async fn a_rotation_is_finished_only_after_its_start() {
     let mut case = Case::new().await;
     assert_eq!(case.finish(), Ok(None));

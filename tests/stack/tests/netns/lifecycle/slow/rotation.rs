@@ -2,6 +2,7 @@
 //! commands are killed at random requests. `E2D_TEST_SEED` selects other ones.
 
 pub(super) mod credentials;
+mod obstacles;
 
 use super::Steps;
 use anyhow::{Context as _, Result, ensure};
