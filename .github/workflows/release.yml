@@ -67,6 +67,9 @@ jobs:
     permissions:
       contents: write
       packages: write
+      # Sigstore signs the attestation for this workflow's identity.
+      id-token: write
+      attestations: write
     steps:
       - uses: actions/checkout@v6
         with:
@@ -91,6 +94,11 @@ jobs:
           --packages target/artifacts/amd64 --packages target/artifacts/arm64
           --repository "$GITHUB_REPOSITORY"
           --registry "ghcr.io/$GITHUB_REPOSITORY_OWNER" --registry-user "$GITHUB_ACTOR"
+          --subjects target/subjects.txt
         env:
           GH_TOKEN: ${{ github.token }}
           REGISTRY_PASSWORD: ${{ github.token }}
+
+      - uses: actions/attest-build-provenance@v3
+        with:
+          subject-checksums: target/subjects.txt

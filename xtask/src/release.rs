@@ -47,6 +47,9 @@ pub(crate) struct Options {
     /// Logs in to the registry with the password in `REGISTRY_PASSWORD` [default: the existing login].
     #[arg(long, value_name = "NAME")]
     registry_user: Option<String>,
+    /// Writes the SHA-256 of each file and image of the release to FILE, for an attestation.
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["notes", "check"])]
+    subjects: Option<Utf8PathBuf>,
 }
 
 pub(crate) fn run(workspace: &Workspace, options: &Options) -> Result<ExitCode> {
@@ -97,6 +100,11 @@ pub(crate) fn run(workspace: &Workspace, options: &Options) -> Result<ExitCode> 
                 out::data(&format!("would push {}", image.name));
             }
         }
+    }
+
+    if let Some(path) = &options.subjects {
+        let images: String = images.iter().map(Image::checksum_line).collect();
+        fs_err::write(path, artifacts.checksum_lines()? + &images)?;
     }
     Ok(ExitCode::SUCCESS)
 }

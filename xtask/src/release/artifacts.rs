@@ -47,6 +47,11 @@ impl Artifacts {
         Ok(Self { directory, names })
     }
 
+    /// Returns a line in the format of `sha256sum` for each file, including `SHA256SUMS` itself.
+    pub(super) fn checksum_lines(&self) -> Result<String> {
+        read(Command::new("sha256sum").arg("--").args(&self.names).current_dir(&self.directory))
+    }
+
     /// Adds a file that was written into [`Self::directory`], and returns its checksum.
     pub(super) fn register(&mut self, name: &str) -> Result<String> {
         let line = read(Command::new("sha256sum").arg(name).current_dir(&self.directory))?;
@@ -159,6 +164,7 @@ mod tests {
         let merged = Artifacts::collect(&sources, scratch.join("merged")).unwrap();
         let checked = read(Command::new("sha256sum").args(["--check", CHECKSUMS]).current_dir(&merged.directory));
         assert_eq!(checked.unwrap().lines().count(), 2);
+        assert_eq!(merged.checksum_lines().unwrap().lines().count(), 3);
         assert_eq!(Vec::from_iter(merged.names), [CHECKSUMS, "a.rc.deb", "b.deb"]);
 
         fs_err::write(sources[1].join("b.deb"), "damaged").unwrap();

@@ -23,6 +23,15 @@ pub(super) struct Image {
     layout: Utf8PathBuf,
     /// The JSON that lists the architectures' manifests.
     index: String,
+    /// The SHA-256 of `index`, by which a registry names the image.
+    digest: String,
+}
+
+impl Image {
+    /// Returns a line in the format of `sha256sum`.
+    pub(super) fn checksum_line(&self) -> String {
+        format!("{}  {}\n", self.digest, self.name)
+    }
 }
 
 /// Writes an OCI layout for each image below `scratch`.
@@ -52,8 +61,8 @@ fn merge_archives(archives: &ImageArchives, artifacts: &Artifacts, layout: Utf8P
 
     let tag = common_tag(&descriptors).with_context(|| format!("cannot merge the images of {product}"))?;
     let index = index(&descriptors).to_string();
-    write_index(&layout, &index)?;
-    Ok(Image { name: format!("{product}:{tag}"), layout, index })
+    let digest = write_index(&layout, &index)?;
+    Ok(Image { name: format!("{product}:{tag}"), layout, index, digest })
 }
 
 fn common_tag(descriptors: &[(Arch, Value)]) -> Result<&str> {
@@ -83,15 +92,16 @@ fn index(descriptors: &[(Arch, Value)]) -> Value {
     json!({"schemaVersion": 2, "mediaType": INDEX_TYPE, "manifests": manifests})
 }
 
-/// Stores `index` as a blob, and makes it the layout's only image.
-fn write_index(layout: &Utf8Path, index: &str) -> Result<()> {
+/// Stores `index` as a blob, and makes it the layout's only image. Returns its SHA-256.
+fn write_index(layout: &Utf8Path, index: &str) -> Result<String> {
     let path = layout.join("index.json");
     fs_err::write(&path, index)?;
     let sum: String = read(Command::new("sha256sum").arg(&path))?.chars().take(64).collect();
     fs_err::rename(&path, layout.join("blobs/sha256").join(&sum))?;
 
     let descriptor = json!({"mediaType": INDEX_TYPE, "digest": format!("sha256:{sum}"), "size": index.len()});
-    Ok(fs_err::write(path, json!({"schemaVersion": 2, "manifests": [descriptor]}).to_string())?)
+    fs_err::write(path, json!({"schemaVersion": 2, "manifests": [descriptor]}).to_string())?;
+    Ok(sum)
 }
 
 pub(super) struct Registry {
@@ -188,6 +198,14 @@ mod tests {
 
         let names: Vec<_> = images.iter().map(|image| image.name.as_str()).collect();
         assert_eq!(names, ["e2d:1-etcd-3.5.1", "e2d:1-etcd-3.6.2", "e2d:1-etcd-3.7.3", "control-plane:1"]);
+
+        // The attested digest is that of the index, which is what a registry serves for the tag.
+        for image in &images {
+            fs_err::write(scratch.join(&image.name), &image.index).unwrap();
+        }
+        let subjects = scratch.join("subjects");
+        fs_err::write(&subjects, images.iter().map(Image::checksum_line).collect::<String>()).unwrap();
+        artifacts::verify(&subjects, scratch.as_std_path()).unwrap();
     }
 
     #[test]
