@@ -81,8 +81,9 @@ impl Executor<'_> {
         let target = &self.deployed.target;
         let secrets = read_secrets(target).await?;
 
-        for (credential, new) in staged::read_new(target, self.rotation).await? {
-            write_all(target, self.lock, credential::writes(credential, phase, &new, &secrets)).await?;
+        let new = staged::read_new(target, self.rotation).await?;
+        for credential in credential::write_order(new.keys().copied(), phase) {
+            write_all(target, self.lock, credential::writes(credential, phase, &new[&credential], &secrets)).await?;
         }
 
         // STS verifies the tokens of Pods with these keys.

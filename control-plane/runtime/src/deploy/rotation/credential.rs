@@ -190,6 +190,16 @@ fn random_key(prefix: &str) -> Result<Material> {
     Ok(Material(Zeroizing::new([prefix, &encoded, "\n"].concat())))
 }
 
+/// Orders the credentials for the writes of a phase.
+///
+/// An admin CA without its key counts as damaged, unless the Kubernetes CA has a successor that does not sign yet. So
+/// the Kubernetes CA is trusted first, and signs last.
+pub(super) fn write_order(credentials: impl IntoIterator<Item = Credential>, phase: Phase) -> Vec<Credential> {
+    let mut ordered: Vec<Credential> = credentials.into_iter().collect();
+    ordered.sort_by_key(|credential| (phase == Phase::Trust && *credential == Credential::AdminCa, *credential));
+    ordered
+}
+
 /// Returns the writes, in order, that take a credential in `secrets` to `phase`. None goes back to an earlier phase, so
 /// the result is empty once the store is there or beyond.
 pub(super) fn writes(credential: Credential, phase: Phase, new: &Material, secrets: &SharedSecrets) -> Vec<Write> {

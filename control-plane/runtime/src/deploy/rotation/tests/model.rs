@@ -175,8 +175,8 @@ impl Cluster {
         let rotation = self.record.rotation.clone().unwrap();
         match action {
             Action::Store => {
-                let mut credentials = rotation.staged.keys();
-                credentials.any(|credential| self.write_next(*credential, phase, &self.staged[credential].clone()))
+                let mut credentials = credential::write_order(rotation.staged.into_keys(), phase).into_iter();
+                credentials.any(|credential| self.write_next(credential, phase, &self.staged[&credential].clone()))
             }
             Action::RollControllers => {
                 let stale = self.controllers.iter().position(|one| rotation.stale.contains(&one.id));
@@ -272,6 +272,7 @@ impl Cluster {
         let step = self.record.rotation.as_ref().and_then(|rotation| rotation.remaining().next());
         let admin_cas = &self.stored_keys[&Credential::AdminCa].accepted;
         assert!(admin_cas.is_disjoint(&self.revoked_cas), "a revoked CA is trusted again at {step:?}");
+        assert_eq!(self.store.admin_ca_damage(), None, "the admin CA counts as damaged at {step:?}");
 
         for verifier in &self.controllers {
             let accepts = |credential, key: &String| verifier.keys[&credential].accepted.contains(key);

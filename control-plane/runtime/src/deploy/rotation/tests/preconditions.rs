@@ -130,3 +130,16 @@ async fn a_rotation_is_finished_only_after_its_start() {
     case.record.rotation = Some(rotation.clone());
     assert_eq!(case.finish(), Ok(Some(rotation)));
 }
+
+#[tokio::test]
+async fn the_next_command_stops_after_trust_if_clients_need_the_new_keys() {
+    let case = Case::new().await;
+    let mut rotation = case.start(&[Credential::KubernetesCa], false).unwrap();
+    assert_eq!(rotation.next_command_line(), "control-plane rotate start --trust-only");
+
+    rotation.completed = rotation.remaining().filter(|step| step.phase == plan::Phase::Trust).last();
+    assert_eq!(rotation.next_command_line(), "control-plane rotate start");
+
+    let internal = case.start(&[Credential::EtcdCa], false).unwrap();
+    assert_eq!(internal.next_command_line(), "control-plane rotate start");
+}
