@@ -150,8 +150,17 @@ impl Aws {
 
     /// Terminates an instance through its lifecycle hooks, without launching a replacement.
     pub async fn terminate_and_decrement(&self, instance: &str) -> Result<(), AwsError> {
+        self.terminate(instance, true).await
+    }
+
+    /// Terminates an instance through its lifecycle hooks. Auto Scaling launches a replacement at once.
+    pub async fn terminate_and_replace(&self, instance: &str) -> Result<(), AwsError> {
+        self.terminate(instance, false).await
+    }
+
+    async fn terminate(&self, instance: &str, decrement: bool) -> Result<(), AwsError> {
         let request = self.autoscaling().terminate_instance_in_auto_scaling_group().instance_id(instance);
-        let response = request.should_decrement_desired_capacity(true).send().await;
+        let response = request.should_decrement_desired_capacity(decrement).send().await;
         response.action("autoscaling:TerminateInstanceInAutoScalingGroup").map(drop)
     }
 

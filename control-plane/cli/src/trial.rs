@@ -12,8 +12,8 @@ use std::time::Duration;
 /// Arguments of `trial`.
 #[derive(Debug, Args)]
 #[command(after_help = "Runs `up`, `doctor`, `verify`, `roll`, `pause` and `resume` on a cluster that does not exist \
-    yet. Then deletes it with its backups, also after a failure or Ctrl-C. States the cost and asks first. The report \
-    has no secrets or account IDs.\n\n\
+    yet, and terminates two of its instances. Then deletes it with its backups, also after a failure or Ctrl-C. States \
+    the cost and asks first. The report has no secrets or account IDs.\n\n\
     Example:\n  control-plane init --cluster trial --allow 203.0.113.7 --file trial.yaml\n  \
     control-plane trial --file trial.yaml")]
 pub struct TrialArgs {
@@ -47,8 +47,7 @@ impl TrialArgs {
             }
             self.confirm.ask(&question)?;
 
-            Box::pin(trial::run(&target, &options)).await?;
-            Ok(format!("Every step passed, and the cluster has been deleted. The report is in {}.\n", options.report))
+            Box::pin(trial::run(&target, &options)).await
         })?;
         output::print(&summary)
     }

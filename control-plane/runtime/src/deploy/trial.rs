@@ -1,11 +1,15 @@
 //! Tries a sandbox account: creates a cluster, takes it through its operations, deletes it, and writes a report.
 //!
 //! `plan` has the steps and their decisions. Each command is a `child` process, so that a trial runs exactly what an
-//! operator would, and outlives a crash of any step.
+//! operator would, and outlives a crash of any step. `experiments` and `traffic` observe the `assumptions` that no
+//! command confirms by passing.
 
+mod assumptions;
 mod child;
+mod experiments;
 mod plan;
 mod report;
+mod traffic;
 
 use crate::code::Code;
 use crate::deploy::cloudformation::Layer;
@@ -13,13 +17,16 @@ use crate::deploy::deployed::{Deployed, Target};
 use crate::deploy::disks::cluster_disks;
 use crate::support::progress;
 use anyhow::{Context as _, Result};
+use assumptions::{Assumption, Outcome};
 use camino::{Utf8Path, Utf8PathBuf};
 use child::{OnSignal, Signals};
 use control_plane_aws::Group;
 use e2d_terminal::output::note;
+use experiments::{Experiments, Outcomes};
 use plan::Step;
 use report::{Entry, Report, Verdict};
 use std::time::{Duration, Instant};
+use traffic::Traffic;
 
 /// A deletion can fail on a resource that AWS is still releasing.
 const CLEANUP_ATTEMPTS: usize = 3;
@@ -42,8 +49,8 @@ pub async fn preview(target: &Target) -> Result<String> {
     Ok(format!("Create {}, try it, and then delete it with its backups?", target.describe()))
 }
 
-/// Runs the steps until one fails or a signal arrives, and then the cleanup.
-pub async fn run(target: &Target, options: &Options) -> Result<()> {
+/// Runs the steps until one fails or a signal arrives, and then the cleanup. Returns the summary of a success.
+pub async fn run(target: &Target, options: &Options) -> Result<String> {
     // A trial of the same file may have started while the operator was being asked.
     plan::check_unused(&Box::pin(existing(target)).await?, &target.cluster)?;
 
@@ -62,7 +69,16 @@ pub async fn run(target: &Target, options: &Options) -> Result<()> {
     Box::pin(trial.record(Step::Down)).await;
 
     let written = trial.write_report();
-    plan::conclude(&trial.report.entries, &trial.arguments(Step::Down), &options.report).and(written)
+    let refuted = trial.report.select(|outcome| matches!(outcome, Outcome::Refuted(_)));
+    plan::conclude(&trial.report.entries, &refuted, &trial.arguments(Step::Down), &options.report).and(written)?;
+
+    Ok(format!(
+        "Every step passed, and the cluster has been deleted. {} of {} assumptions are confirmed. The report is in {}, \
+         and says why any other was not checked.\n",
+        trial.report.select(|outcome| matches!(outcome, Outcome::Confirmed(_))).len(),
+        Assumption::ALL.len(),
+        options.report
+    ))
 }
 
 /// Lists what the account has of the cluster, which is everything that the cleanup deletes.
@@ -100,6 +116,10 @@ impl Trial<'_> {
         self.directory.join("changed.yaml")
     }
 
+    fn iam_kubeconfig(&self) -> Utf8PathBuf {
+        self.directory.join("iam.kubeconfig")
+    }
+
     fn write_report(&self) -> Result<()> {
         fs_err::write(&self.options.report, self.report.render()).context("cannot write the report")
     }
@@ -110,7 +130,9 @@ impl Trial<'_> {
         let (started, mut output) = (Instant::now(), Vec::new());
 
         let result = match step {
+            Step::Connect | Step::Terminate | Step::Grow => Box::pin(self.experiment(step)).await,
             Step::Change => Box::pin(self.change(&mut output)).await,
+            Step::Roll => Box::pin(self.roll(&mut output)).await,
             Step::Down => Box::pin(self.clean_up(&mut output)).await,
             _ => self.run_command(step, &mut output).await,
         };
@@ -143,7 +165,7 @@ impl Trial<'_> {
         }
         if matches!(step, Step::Up | Step::Change) {
             add("--kubeconfig", self.directory.join("admin.kubeconfig").as_str());
-            add("--iam-kubeconfig", self.directory.join("iam.kubeconfig").as_str());
+            add("--iam-kubeconfig", self.iam_kubeconfig().as_str());
             if let Some(package) = package {
                 add("--package", package.as_str());
             }
@@ -154,6 +176,50 @@ impl Trial<'_> {
     async fn run_command(&mut self, step: Step, output: &mut Vec<String>) -> Result<Verdict> {
         let on_signal = if step == Step::Down { OnSignal::Continue } else { OnSignal::Interrupt };
         child::run(&self.arguments(step), &mut self.signals, on_signal, output).await
+    }
+
+    async fn experiment(&mut self, step: Step) -> Result<Verdict> {
+        let deployed = &Deployed::load(self.target).await?;
+        let admin = &Box::pin(deployed.admin()).await?;
+        let experiments = Experiments { deployed, admin, timeout: self.options.timeout };
+        let iam_kubeconfig = self.iam_kubeconfig();
+
+        let experiment = async {
+            match step {
+                Step::Terminate => Box::pin(experiments.terminate()).await,
+                Step::Grow => Box::pin(experiments.grow()).await,
+                _ => Box::pin(experiments.connect(&iam_kubeconfig)).await,
+            }
+        };
+        let outcomes = tokio::select! {
+            outcomes = experiment => outcomes?,
+            () = self.signals.next() => return Ok(Verdict::Interrupted),
+        };
+
+        self.add_outcomes(outcomes);
+        Ok(Verdict::Passed)
+    }
+
+    async fn roll(&mut self, output: &mut Vec<String>) -> Result<Verdict> {
+        let deployed = &Deployed::load(self.target).await?;
+        let admin = &Box::pin(deployed.admin()).await?;
+        let traffic = Box::pin(Traffic::prepare(deployed, admin)).await?;
+
+        let (verdict, outcomes) = Box::pin(traffic.during(self.run_command(Step::Roll, output))).await;
+        let verdict = verdict?;
+
+        // The requests of half a roll confirm nothing.
+        if verdict == Verdict::Passed {
+            self.add_outcomes(outcomes);
+        }
+        Ok(verdict)
+    }
+
+    fn add_outcomes(&mut self, outcomes: Outcomes) {
+        for (assumption, outcome) in outcomes {
+            progress::line(&format!("{assumption} Confirmed? {outcome}"));
+            self.report.observed.insert(assumption, outcome);
+        }
     }
 
     async fn change(&mut self, output: &mut Vec<String>) -> Result<Verdict> {

@@ -4,7 +4,7 @@
 //! in `network`, `ingress`, `service`, `identity`, `data`, and a module for each further add-on, which judges the
 //! `responses` that a Pod got. `runs` tells killed runs from running ones, and `cleanup` removes what they made.
 
-mod api;
+pub(super) mod api;
 mod autoscaler;
 mod cleanup;
 mod dashboard;

@@ -25,9 +25,14 @@ pub(crate) async fn get(aws: &Aws, url: &str) -> Result<Option<String>> {
     response.with_context(|| format!("no response within {} s", TIMEOUT.as_secs()))?
 }
 
+/// Returns the status of a single request, which is not retried.
+pub(crate) async fn status(aws: &Aws, url: &str) -> Result<u16> {
+    Ok(send(aws, &url.parse()?, 1).await?.status().as_u16())
+}
+
 async fn follow_redirects(aws: &Aws, mut url: Uri) -> Result<Option<String>> {
     for _ in 0..=MAX_REDIRECTS {
-        let response = send(aws, &url).await?;
+        let response = send(aws, &url, MAX_ATTEMPTS).await?;
         match response.status().as_u16() {
             200 => {
                 let body = Limited::new(response.into_body(), MAX_BYTES).collect().await;
@@ -65,7 +70,7 @@ fn origin(url: &Uri) -> String {
 }
 
 /// Sends one request, and retries network errors and 5xx responses.
-async fn send(aws: &Aws, url: &Uri) -> Result<HttpResponse> {
+async fn send(aws: &Aws, url: &Uri, max_attempts: u32) -> Result<HttpResponse> {
     let config = aws.config();
     let settings = config.http_client().zip(config.retry_config()).zip(config.timeout_config());
     let ((client, retries), timeouts) = settings.context("the AWS configuration has no HTTP client")?;
@@ -77,7 +82,7 @@ async fn send(aws: &Aws, url: &Uri) -> Result<HttpResponse> {
         .endpoint_url(&origin(url))
         .no_auth()
         .timeout_config(timeouts.clone())
-        .standard_retry(&retries.clone().with_max_attempts(MAX_ATTEMPTS))
+        .standard_retry(&retries.clone().with_max_attempts(max_attempts))
         .retry_classifier(TransientErrorClassifier::<Infallible>::new())
         .retry_classifier(HttpStatusCodeClassifier::default())
         .serializer(|path: String| Ok(HttpRequest::get(path)?))

@@ -1,5 +1,6 @@
 //! The steps of a trial, and its decisions. Pure.
 
+use super::assumptions::Assumption;
 use super::report::{Entry, Verdict};
 use crate::cluster::{Cluster, ClusterFile};
 use crate::code::Code;
@@ -13,6 +14,9 @@ pub(super) enum Step {
     Up,
     Doctor,
     Verify,
+    Connect,
+    Terminate,
+    Grow,
     /// An `up` that gives the controllers a new launch template version.
     Change,
     Roll,
@@ -22,24 +26,16 @@ pub(super) enum Step {
     Down,
 }
 
-pub(super) const STEPS: [Step; 10] = {
-    use Step::{Change, Doctor, Pause, Resume, Roll, Up, Verify};
-    [Up, Doctor, Verify, Change, Roll, Doctor, Pause, Resume, Doctor, Verify]
+pub(super) const STEPS: [Step; 13] = {
+    use Step::{Change, Connect, Doctor, Grow, Pause, Resume, Roll, Terminate, Up, Verify};
+    [Up, Doctor, Verify, Connect, Terminate, Grow, Change, Roll, Doctor, Pause, Resume, Doctor, Verify]
 };
 
-/// What the emulators cannot show, with the step that cannot pass unless it holds.
-pub(super) const ASSUMPTIONS: [(&str, Step); 6] = [
-    ("The quotas suffice, and Auto Scaling may use the default EBS key.", Step::Up),
-    ("Auto Scaling launches each controller with its fixed ENI, and this machine reaches the API.", Step::Up),
-    ("A new launch template version updates its group in place.", Step::Change),
-    ("A terminated controller's ENI is released, and its replacement gets it.", Step::Roll),
-    ("New controllers restore a paused cluster from its backups.", Step::Resume),
-    ("The CNI's interfaces detach during `down`.", Step::Down),
-];
-
 impl Step {
+    /// An experiment has none.
     pub(super) fn command(self) -> &'static [&'static str] {
         match self {
+            Self::Connect | Self::Terminate | Self::Grow => &[],
             Self::Up | Self::Change => &["up", "--yes"],
             Self::Doctor => &["doctor"],
             Self::Verify => &["verify"],
@@ -54,7 +50,13 @@ impl Step {
 impl fmt::Display for Step {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let words: Vec<&str> = self.command().iter().copied().filter(|word| *word != "--yes").collect();
-        let remark = if *self == Self::Change { ", with 1 GiB more in `rootfs_size_gb`" } else { "" };
+        let remark = match self {
+            Self::Connect => "connect by Elastic IP, and with IAM",
+            Self::Terminate => "terminate a worker and a controller",
+            Self::Grow => "create a Pod that needs a new worker",
+            Self::Change => ", with 1 GiB more in `rootfs_size_gb`",
+            _ => "",
+        };
         write!(f, "{}{remark}", words.join(" "))
     }
 }
@@ -108,9 +110,16 @@ pub(super) fn check_updated_in_place(before: &[Group], after: &[Group]) -> Resul
 }
 
 /// Returns the command's own result. A failed cleanup comes first, because it goes on costing money.
-pub(super) fn conclude(entries: &[Entry], cleanup: &[String], report: &Utf8Path) -> Result<()> {
+pub(super) fn conclude(entries: &[Entry], refuted: &[Assumption], cleanup: &[String], report: &Utf8Path) -> Result<()> {
+    let read_report = format!("read {report}, and attach it if you report a bug");
+
     let Some(Entry { step, verdict, .. }) = entries.iter().rfind(|entry| entry.verdict != Verdict::Passed) else {
-        return Ok(());
+        if refuted.is_empty() {
+            return Ok(());
+        }
+        let refuted: Vec<String> = refuted.iter().map(ToString::to_string).collect();
+        let message = format!("the cluster has been deleted, but the trial has refuted this: {}", refuted.join(" "));
+        return Err(Code::ClusterCheckFailed.error(message).hint(read_report).into());
     };
 
     let error = if *step == Step::Down {
@@ -123,7 +132,7 @@ pub(super) fn conclude(entries: &[Entry], cleanup: &[String], report: &Utf8Path)
         Code::OperationInterrupted.error(message).hint("run `control-plane trial` again")
     } else {
         let message = format!("the trial failed at `{step}`; the cluster has been deleted");
-        Code::ClusterCheckFailed.error(message).hint(format!("read {report}, and attach it if you report a bug"))
+        Code::ClusterCheckFailed.error(message).hint(read_report)
     };
     Err(error.into())
 }
@@ -180,6 +189,14 @@ mod tests {
     }
 
     #[test]
+    fn a_refuted_assumption_fails_a_trial_whose_steps_have_passed() {
+        let error = conclude(&[], &[Assumption::TerminationQueue], &[], "report".into()).unwrap_err();
+
+        assert_eq!(Code::of(&error), Code::ClusterCheckFailed);
+        assert!(error.to_string().contains("termination queue"), "{error}");
+    }
+
+    #[test]
     fn a_failed_cleanup_is_reported_before_a_failed_step() {
         use Verdict::{Failed, Interrupted, Passed};
 
@@ -191,7 +208,7 @@ mod tests {
             (Passed, Failed, Some(Code::TeardownPending)),
         ] {
             let entry = |step, verdict| Entry { step, verdict, duration: Duration::ZERO, output: Vec::new() };
-            let result = conclude(&[entry(Step::Up, up), entry(Step::Down, down)], &[], "report".into());
+            let result = conclude(&[entry(Step::Up, up), entry(Step::Down, down)], &[], &[], "report".into());
             assert_eq!(result.err().map(|error| Code::of(&error)), expected, "{up:?} {down:?}");
         }
     }

@@ -1,7 +1,9 @@
 //! Renders a trial's report as Markdown that is safe to attach to a bug. Pure.
 
-use super::plan::{ASSUMPTIONS, STEPS, Step};
+use super::assumptions::{Assumption, Outcome};
+use super::plan::{STEPS, Step};
 use crate::deploy::deployed::Target;
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// How much of a failed step's output is kept, from its end.
@@ -30,6 +32,7 @@ pub(super) struct Report {
     /// The operator's ARN, whose session name is often an email address.
     caller: String,
     pub(super) entries: Vec<Entry>,
+    pub(super) observed: BTreeMap<Assumption, Outcome>,
 }
 
 impl Report {
@@ -42,11 +45,26 @@ impl Report {
             cluster.instance_type,
             cluster.node_groups.len()
         );
-        Self { summary, caller: caller_arn.clone(), entries: Vec::new() }
+        Self { summary, caller: caller_arn.clone(), entries: Vec::new(), observed: BTreeMap::new() }
     }
 
     pub(super) fn has_passed(&self, step: Step) -> bool {
         self.entries.iter().any(|entry| entry.step == step && entry.verdict == Verdict::Passed)
+    }
+
+    fn outcome(&self, assumption: Assumption) -> Outcome {
+        // The cleanup shows nothing about a cluster that never ran.
+        let is_shown = assumption.shown_by().is_some_and(|step| self.has_passed(Step::Up) && self.has_passed(step));
+        if is_shown {
+            return Outcome::Confirmed(None);
+        }
+
+        let observed = self.observed.get(&assumption).cloned();
+        observed.unwrap_or_else(|| Outcome::not_checked("its step has not passed"))
+    }
+
+    pub(super) fn select(&self, is_wanted: fn(&Outcome) -> bool) -> Vec<Assumption> {
+        Assumption::ALL.into_iter().filter(|assumption| is_wanted(&self.outcome(*assumption))).collect()
     }
 
     pub(super) fn render(&self) -> String {
@@ -74,10 +92,9 @@ impl Report {
     fn assumption_table(&self) -> Vec<String> {
         let mut lines = vec!["\n| assumption | confirmed |\n|---|---|".into()];
 
-        // The cleanup shows nothing about a cluster that never ran.
-        for (assumption, step) in ASSUMPTIONS {
-            let is_confirmed = self.has_passed(Step::Up) && self.has_passed(step);
-            lines.push(format!("| {assumption} | {} |", if is_confirmed { "yes" } else { "no" }));
+        for assumption in Assumption::ALL {
+            let cell = self.outcome(assumption).to_string().replace(['|', '\n'], " ");
+            lines.push(format!("| {assumption} | {cell} |"));
         }
         lines.push(
             "\nThe manual's page \"Verify control-plane in your AWS account\" lists those to confirm by hand.".into(),
@@ -144,7 +161,8 @@ mod tests {
             output: vec![line.into()],
         };
         let caller = "arn:aws:sts::123456789012:assumed-role/admin/alice@example.com".into();
-        Report { summary: String::new(), caller, entries: entries.iter().map(entry).collect() }.render()
+        let entries = entries.iter().map(entry).collect();
+        Report { summary: String::new(), caller, entries, observed: BTreeMap::new() }.render()
     }
 
     #[test]
@@ -172,12 +190,12 @@ mod tests {
             &[&passed[..], &[(Step::Verify, Verdict::Interrupted, ""), (Step::Down, Verdict::Passed, "")]].concat(),
         );
 
-        assert!(report.contains("| doctor | passed | 7 |\n| verify | interrupted | 7 |\n| up, with"), "{report}");
+        assert!(report.contains("| doctor | passed | 7 |\n| verify | interrupted | 7 |\n| connect by"), "{report}");
         assert!(report.contains("| verify | not run | |\n| down --delete-backups | passed | 7 |"), "{report}");
         assert!(report.contains("pass  stack"), "{report}");
         assert_eq!(report.matches("| yes |").count(), 3, "{report}");
 
         let never_ran = render(&[(Step::Up, Verdict::Failed, ""), (Step::Down, Verdict::Passed, "")]);
-        assert_eq!(never_ran.matches("| no |").count(), ASSUMPTIONS.len(), "{never_ran}");
+        assert_eq!(never_ran.matches("| not checked: ").count(), Assumption::ALL.len(), "{never_ran}");
     }
 }
