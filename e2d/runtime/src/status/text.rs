@@ -4,6 +4,8 @@ pub use e2d_history::clock::duration;
 
 /// Maximum line width of status output.
 pub(super) const WIDTH: usize = 120;
+/// The terminal wraps a headline with a longer chain of causes than fits [`WIDTH`].
+const MAX_CHAIN_WIDTH: usize = 4 * WIDTH;
 
 pub(super) fn width(text: &str) -> usize {
     text.chars().count()
@@ -24,7 +26,7 @@ pub fn wrap(prefix: &str, text: &str, indent: usize) -> String {
     wrapped + &line + "\n"
 }
 
-/// Cuts a headline to a single line. It drops the middle of a chain of causes, because the root cause comes last.
+/// Cuts a headline to a single line. A chain of causes stays whole, because it begins with what failed and ends with why.
 pub(super) fn truncate(text: &str) -> String {
     let line = words(text).join(" ");
     if width(&line) <= WIDTH {
@@ -32,21 +34,15 @@ pub(super) fn truncate(text: &str) -> String {
     }
 
     // The lines below the headline repeat the advice that follows a semicolon.
-    let without_advice = line.split_once("; ").map(|(causes, _)| causes);
-    if let Some(shortened) = drop_outer_causes(&line).or_else(|| drop_outer_causes(without_advice?)) {
-        return shortened;
+    let causes = line.split_once("; ").map_or(line.as_str(), |(causes, _)| causes);
+    // The first two clauses are the state and the reason code.
+    let is_chain = causes.split(": ").count() > 3;
+    if width(causes) <= if is_chain { MAX_CHAIN_WIDTH } else { WIDTH } {
+        return causes.to_owned();
     }
 
     let head: String = line.chars().take(WIDTH - 3).collect();
     format!("{}...", head.rsplit_once(' ').map_or(head.as_str(), |(whole, _)| whole))
-}
-
-fn drop_outer_causes(line: &str) -> Option<String> {
-    // The first two clauses are the state and the reason code.
-    let clauses: Vec<&str> = line.split(": ").collect();
-    let shortened = (3..clauses.len()).map(|first| [&clauses[..2], &["..."], &clauses[first..]].concat().join(": "));
-
-    std::iter::once(line.to_owned()).chain(shortened).find(|candidate| width(candidate) <= WIDTH)
 }
 
 /// Shortens `name` to `max` characters by dropping its middle.
@@ -78,11 +74,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_headline_loses_its_advice_before_its_root_cause() {
+    fn a_headline_loses_its_advice_but_none_of_its_causes() {
         let long = "word ".repeat(20);
-        let line = format!("unavailable: StoreInvalid: {long}: S3 returned NoSuchBucket; {long}");
+        let causes = format!("unavailable: StoreInvalid: {long}fails: S3 returned NoSuchBucket");
 
-        assert_eq!(truncate(&line), "unavailable: StoreInvalid: ...: S3 returned NoSuchBucket");
+        assert_eq!(truncate(&format!("{causes}; {long}")), causes);
     }
 
     #[test]
