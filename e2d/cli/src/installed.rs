@@ -11,7 +11,7 @@ use clap::CommandFactory as _;
 use e2d_runtime::config::key::Decl;
 use e2d_runtime::config::keys;
 use e2d_runtime::config::mounted::Mounted;
-use e2d_terminal::installed::{self, SUPERVISOR_UNIT, Selection, Service, UNIT_VARIABLE};
+use e2d_terminal::installed::{self, SUPERVISOR_UNIT, Selection, Service};
 use std::convert::Infallible;
 use std::ffi::OsString;
 use std::io;
@@ -122,13 +122,12 @@ fn selection_by_flag(id: &str) -> Selection {
 }
 
 fn execute_with(service: &Service, name: &str, arguments: &[OsString]) -> io::Result<Infallible> {
-    service.announce();
     let binary = std::env::current_exe()?;
 
     // Root would pass the checks of file permissions that the daemon fails.
     let checks_permissions = name == "doctor" && service.unit == SUPERVISOR_UNIT;
     let mut command = if checks_permissions && can_switch_user() {
-        note(&format!("checking as its user, {SERVICE_USER}"));
+        note(&format!("checking as the service's user, {SERVICE_USER}"));
         let mut runuser = Command::new(RUNUSER);
         runuser.args(["-u", SERVICE_USER, "--"]).arg(binary).current_dir("/");
         runuser
@@ -136,8 +135,8 @@ fn execute_with(service: &Service, name: &str, arguments: &[OsString]) -> io::Re
         Command::new(binary)
     };
 
-    // The environment now has a data directory, so the new process does not look for a service again.
-    Err(command.args(arguments).envs(&service.variables).env_remove(UNIT_VARIABLE).exec())
+    service.hand_over(&mut command);
+    Err(command.args(arguments).exec())
 }
 
 fn can_switch_user() -> bool {

@@ -154,6 +154,8 @@ pub fn report_outcome(outcome: Result<(), Failure>) -> ExitCode {
     let Err(failure) = outcome else {
         return ExitCode::SUCCESS;
     };
+    crate::installed::note_adopted_service();
+
     // There is nowhere to report a failure to write to stderr.
     let _ = match &failure {
         Failure::Usage(error) => error.print(),

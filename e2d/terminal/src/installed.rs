@@ -4,10 +4,16 @@ use e2d_support::input;
 use std::collections::BTreeMap;
 use std::io::{self, ErrorKind};
 use std::path::Path;
+use std::process::Command;
+use std::sync::OnceLock;
 
 /// The variable that selects a service by the name of its unit.
 pub const UNIT_VARIABLE: &str = "E2D_UNIT";
 pub const SUPERVISOR_UNIT: &str = "e2d";
+
+/// Is not a setting, and so lacks their prefix.
+const ADOPTED_VARIABLE: &str = "_E2D_ADOPTED_UNIT";
+static ANNOUNCED: OnceLock<&str> = OnceLock::new();
 
 /// The package creates this directory, which only root and the service's group can search.
 const PACKAGE_DIRECTORY: &str = "/etc/e2d/";
@@ -62,9 +68,23 @@ impl FindError {
 }
 
 impl Service {
-    /// Tells the user, who did not pass these settings, where they come from.
+    /// Makes an error of this process say where its settings come from, because the user did not pass them.
     pub fn announce(&self) {
-        crate::output::note(&format!("using the settings of {}.service", self.unit));
+        ANNOUNCED.get_or_init(|| self.unit);
+    }
+
+    /// Gives these settings to a process that takes the place of this one, and announces them there.
+    pub fn hand_over(&self, command: &mut Command) {
+        // The environment now has a data directory, so the new process does not look for a service again.
+        command.envs(&self.variables).env_remove(UNIT_VARIABLE).env(ADOPTED_VARIABLE, self.unit);
+    }
+}
+
+/// Names the service whose settings this process has taken, if any.
+pub(crate) fn note_adopted_service() {
+    let unit = ANNOUNCED.get().map(ToString::to_string).or_else(|| std::env::var(ADOPTED_VARIABLE).ok());
+    if let Some(unit) = unit {
+        crate::output::note(&format!("using the settings of {unit}.service"));
     }
 }
 

@@ -30,32 +30,38 @@ fn commands_use_the_installed_service_unless_the_user_selects_a_node() -> Result
     let with_agent = "install -D /dev/null /var/lib/e2d-agent/e2d/agent";
 
     for (setup, line, code, stderr) in [
-        (":", "status", 0, "note: using the settings of e2d.service\n"),
-        (":", "snapshot list", 0, "note: using the settings of e2d.service\n"),
-        ("mkdir data", "members", 0, "note: using the settings of e2d.service\n"),
-        ("mv e2d/e2d.env e2d/agent.env", "status", 0, "note: using the settings of e2d-agent.service\n"),
+        (":", "status", 0, ""),
+        (":", "snapshot list", 0, ""),
+        ("mkdir data", "members", 0, ""),
+        ("mv e2d/e2d.env e2d/agent.env", "status", 0, ""),
         (
             "echo E2D_DATA_DIR= > e2d/e2d.env",
             "status",
             75,
             "note: using the settings of e2d.service\nerror: DaemonDown",
         ),
+        (
+            "echo E2D_DATA_DIR= > e2d/agent.env; rm e2d/e2d.env",
+            "status",
+            75,
+            "note: using the settings of e2d-agent.service\nerror: DaemonDown",
+        ),
         ("mkdir -p data/e2d/store", "status", 75, "error: DaemonDown"),
-        ("install -D /dev/null data/e2d/lock", "status", 0, "note: using the settings of e2d.service\n"),
+        ("install -D /dev/null data/e2d/lock", "status", 0, ""),
         ("export E2D_UNIT=e2d; echo 'data-dir = \"other\"' > a", "status --config a", 75, "error: DaemonDown"),
         ("echo export A=b >> e2d/e2d.env", "status", 0, "note: warning: systemd ignores /etc/e2d/e2d.env:2;"),
         (
             "echo E2D_SNAPSHOT_URL=file:///var/lib/ >> e2d/e2d.env",
             "snapshot list",
             0,
-            "note: using the settings of e2d.service\nnote: warning: the settings name file:///var/lib/, but the daemon",
+            "note: warning: the settings name file:///var/lib/, but the daemon",
         ),
         ("export E2D_DATA_DIR=other", "status", 75, "error: DaemonDown"),
         (":", "status --data-dir other", 75, "error: DaemonDown"),
         (":", "snapshot --snapshot-url file:///absent/ list", 75, "error: StoreUnreachable"),
         (":", "run --snapshot-interval 1ms", 78, "error: ConfigInvalid"),
         (with_agent, "status", 75, "error: ServiceUnknown: this machine has both"),
-        (&format!("{with_agent}; export E2D_UNIT=e2d"), "status", 0, "note: using the settings of e2d.service\n"),
+        (&format!("{with_agent}; export E2D_UNIT=e2d"), "status", 0, ""),
         (
             "chmod 0 e2d; set -- setpriv --bounding-set=-all \"$@\"",
             "status",
@@ -67,6 +73,7 @@ fn commands_use_the_installed_service_unless_the_user_selects_a_node() -> Result
 
         assert_eq!(output.code, code, "{setup}; {line}: {output:#?}");
         assert!(output.stderr.starts_with(stderr), "{setup}; {line}: {output:#?}");
+        assert_eq!(output.stderr.is_empty(), stderr.is_empty(), "{setup}; {line}: {output:#?}");
     }
 
     Machine::stop(node)?;
