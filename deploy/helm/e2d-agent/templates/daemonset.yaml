@@ -36,6 +36,13 @@
 {{- if not (or (contains "://" .Values.snapshotUrl) $isOverridden .Values.extraEnv) }}
   {{- fail "snapshotUrl must be s3://BUCKET/PREFIX/, az://CONTAINER/PREFIX/, gs://BUCKET/PREFIX/ or file:///DIRECTORY/" }}
 {{- end }}
+{{- $isMounted := false }}
+{{- range append (.Values.extraVolumeMounts | default list) (dict "mountPath" .Values.dataDir) }}
+  {{- $isMounted = or $isMounted (hasPrefix (printf "file://%s/" (clean .mountPath | trimSuffix "/")) (printf "%s/" $.Values.snapshotUrl)) }}
+{{- end }}
+{{- if and (hasPrefix "file:" .Values.snapshotUrl) (not (or $isMounted $isOverridden .Values.extraEnv)) }}
+  {{- fail "a file:// store must be on a volume that all agents share; add it to extraVolumes and extraVolumeMounts" }}
+{{- end }}
 {{- if .Values.keySecret }}
   {{- $env = set $env "E2D_SNAPSHOT_KEY_FILE" "/etc/e2d/backup.key" }}
 {{- end }}

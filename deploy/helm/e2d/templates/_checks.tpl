@@ -1,5 +1,18 @@
 {{- /* Fails if values contradict each other, which the schema cannot explain. */}}
 {{- define "e2d.checkValues" }}
+  {{- if hasKey . "replicaCount" }}
+    {{- fail "this chart calls replicaCount `replicas`; docs/runbooks/bitnami.md translates the other values of Bitnami's chart" }}
+  {{- end }}
+  {{- if kindIs "map" .image }}
+    {{- fail "image is one string; use: --set image=REPOSITORY:TAG" }}
+  {{- end }}
+  {{- if kindIs "slice" .env }}
+    {{- fail "env maps names to values, as in `env: {NAME: value}`; put a list into extraEnv" }}
+  {{- end }}
+  {{- if not (regexMatch "^[0-9.]+[MGT]i?$" .persistence.size) }}
+    {{- fail "persistence.size must be a Kubernetes quantity, such as 8Gi" }}
+  {{- end }}
+
   {{- if not .snapshotUrl }}
     {{- fail "e2d needs a backup store; add: --set snapshotUrl=s3://BUCKET/PREFIX/" }}
   {{- end }}

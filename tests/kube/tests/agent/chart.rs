@@ -230,8 +230,9 @@ fn undo_takes_its_image_from_the_agents_registry_and_version() -> Result<()> {
 
 #[test]
 fn missing_misspelt_and_mistyped_values_are_refused_by_name() -> Result<()> {
-    let cases: [(&[&str], &str); 8] = [
+    let cases: [(&[&str], &str); 9] = [
         (&["template"], "snapshotUrl"),
+        (&["template", "--set=snapshotUrl=file:///var/backups/etcd/"], "extraVolumeMounts"),
         (&["template", "--set=snapshotUrl=bucket"], "snapshotUrl must be"),
         (&["template", STORE, "--set=allowWrite=true"], "allowWrite"),
         (&["template", STORE, "--set=env.E2D_ACCEPT_CLUSTER_ID=1234"], "E2D_ACCEPT_CLUSTER_ID"),
