@@ -29,13 +29,22 @@ pub(super) fn warn(path: &Utf8Path, warnings: &[String]) {
 
 /// Converts a cluster file error to a failure with exit code 78, because a retry cannot fix it.
 pub(super) fn cluster_file_failure(error: FileError) -> Failure {
-    let hint = match error {
+    let hint = match &error {
+        FileError::Form { path, .. } if is_kubernetes_manifest(path) => {
+            "this is a manifest of Kubernetes, eksctl or kops, but --file names a cluster file, which `control-plane \
+             init` writes"
+        }
         FileError::Read { .. } => {
             "pass the path of your cluster file (see --help), or create one with `control-plane init`"
         }
         FileError::Form { .. } | FileError::Problems { .. } => "`control-plane config schema` describes every field",
     };
     Failure::with_hint(Exit::BadConfiguration, error, hint).reason(Code::InvalidClusterFile)
+}
+
+fn is_kubernetes_manifest(path: &Utf8Path) -> bool {
+    let text = e2d_support::input::read_to_string(path).unwrap_or_default();
+    text.lines().any(|line| line.starts_with("apiVersion:"))
 }
 
 pub(super) fn select_cluster<'a>(

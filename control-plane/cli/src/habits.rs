@@ -37,6 +37,10 @@ pub(super) const HABITS: &[Habit] = &[
         "`control-plane history --summary` covers all namespaces, and prints the command that undoes each change",
     )
     .only_with("namespace"),
+    Habit::new(
+        &["--to-revision"],
+        "`--revert` undoes the last edit, and `kubectl rollout undo` returns to a Deployment's revision",
+    ),
     Habit::new(&["--name", "--stack"], "use `--cluster NAME`").only_with("cluster"),
     Habit::new(&["VALUE"], "to select a cluster, use `--cluster NAME`").only_with("cluster"),
     Habit::new(&["--cluster"], "leave this flag out: the command covers every cluster in the file").only_with("file"),

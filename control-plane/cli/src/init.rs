@@ -75,7 +75,9 @@ impl InitArgs {
             if self.subnet_ids.is_empty() && self.allow.is_empty() { "set `subnet_ids` in it, then " } else { "" };
         let plan = format!("control-plane plan --file {path}");
         output::note(&format!(
-            "Wrote {path}. To preview it without AWS, run `{plan} --offline`. Next: {edit}run `{plan}`"
+            "Wrote {path} for {region}, which --region or AWS_REGION selects. To preview it without AWS, run `{plan} \
+             --offline`. Next: {edit}run `{plan}`",
+            region = self.region
         ));
         if let Some(remark) = self.access_remark() {
             output::note(remark);

@@ -78,6 +78,10 @@ pub(super) const HABITS: &[Habit] = &[
     Habit::new(&["--s3-bucket", "--bucket"], "use `--snapshot-url s3://BUCKET/PREFIX/`").only_with("snapshot-url"),
     Habit::new(&["--prefix"], "for several keys, use `e2d keys list` or `e2d keys log`").only_with("revision"),
     Habit::new(&["--cluster"], "leave this flag out; `--help` says which members the command covers"),
+    Habit::new(
+        &["--once", "--oneshot", "--schedule", "--cron"],
+        "backups are continuous; while e2d or its agent runs, `e2d snapshot save` takes a snapshot now",
+    ),
     Habit::new(&["--rev"], "use `--revision`").only_with("revision"),
     Habit::new(&["-f", "--follow"], "to follow the changes, use `--watch`; for a file of settings, `--config FILE`")
         .only_with("watch"),

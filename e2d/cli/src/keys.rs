@@ -119,3 +119,8 @@ async fn open(site: &SiteConfig, epoch: EpochFlag, wanted: Wanted) -> Result<(Hi
     }
     Ok((history, catalog.scope))
 }
+
+/// Returns what to append to the note that nothing matches `key`.
+fn glob_advice(key: &std::ffi::OsStr) -> &'static str {
+    if key.as_encoded_bytes().contains(&b'*') { "; `*` is not a wildcard, so pass only the text before it" } else { "" }
+}

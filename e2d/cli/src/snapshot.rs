@@ -206,7 +206,8 @@ pub enum SnapshotRef {
 
 const FILE_ADVICE: &str = "\n  to write a file, use `e2d snapshot export --to FILE`\
     \n  to check a file, use `etcdutl snapshot status FILE`\
-    \n  to start a cluster from a file, use `e2d snapshot import FILE`";
+    \n  to restore a file into a directory, use `etcdutl snapshot restore FILE --data-dir DIR`\
+    \n  to start a cluster from a file, use `e2d snapshot import FILE` on an empty backup store";
 
 impl FromStr for SnapshotRef {
     type Err = String;
@@ -263,6 +264,7 @@ impl SnapshotArgs {
                 },
                 SnapshotVerb::List(_) => {
                     let catalog = Catalog::open(&site).await?;
+                    list::note_stores_below(&catalog).await;
                     print(&list::list(&catalog, self.output)?)
                 }
                 SnapshotVerb::Show(args) => {

@@ -3,7 +3,7 @@
 pub mod agent_store;
 pub mod audit;
 pub mod incidents;
-pub(crate) mod misuse;
+pub mod misuse;
 pub mod remedy;
 pub mod scope;
 pub mod versions;

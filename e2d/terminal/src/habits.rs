@@ -49,6 +49,8 @@ const RISKY_FLAGS: [&str; 8] =
 /// Replaces clap's guess with the tip of the first habit that applies, and drops a guess that is not safe to follow.
 #[must_use]
 pub fn explain(mut error: clap::Error, mut root: Command, arguments: &[OsString], habits: &[Habit]) -> clap::Error {
+    drop_unlike_value(&mut error);
+
     let unknown = match error.kind() {
         ErrorKind::InvalidSubcommand => error.get(ContextKind::InvalidSubcommand),
         ErrorKind::UnknownArgument => error.get(ContextKind::InvalidArg),
@@ -90,6 +92,19 @@ pub fn explain(mut error: clap::Error, mut root: Command, arguments: &[OsString]
     error.insert(ContextKind::Usage, ContextValue::StyledStr(command.clone().render_usage()));
     error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![habit.tip.into()]));
     error
+}
+
+/// The error lists all values anyway, and a wrong one can select something else to change.
+fn drop_unlike_value(error: &mut clap::Error) {
+    let [typed, guess] =
+        [ContextKind::InvalidValue, ContextKind::SuggestedValue].map(|kind| error.get(kind).map(ToString::to_string));
+
+    if let Some((typed, guess)) = typed.zip(guess)
+        && !spelling::is_typo(&typed, &guess)
+        && !guess.starts_with(&typed)
+    {
+        error.remove(ContextKind::SuggestedValue);
+    }
 }
 
 fn drop_unsafe_guesses(error: &mut clap::Error, command: &Command, typed: &str) {

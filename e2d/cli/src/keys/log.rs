@@ -118,11 +118,8 @@ impl LogArgs {
         let until = until.inspect_err(|_| rows.flush())?;
 
         if rows.is_empty() {
-            note(if self.prefix {
-                "no change matches"
-            } else {
-                "no change matches; to select all keys with this prefix, add --prefix"
-            });
+            let prefix_advice = if self.prefix { "" } else { "; to select all keys with this prefix, add --prefix" };
+            note(&format!("no change matches{}{prefix_advice}", super::glob_advice(&self.key)));
         }
         rows.finish(&json!({"from_revision": after, "to_revision": until}))?;
         Ok(until)

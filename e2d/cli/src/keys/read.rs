@@ -44,7 +44,7 @@ impl ListArgs {
 
         let mut state = history.state(revision, &range).await?;
         if state.peek().is_none() {
-            note(&format!("no key has this prefix at revision {revision}"));
+            note(&format!("no key has this prefix at revision {revision}{}", super::glob_advice(&self.prefix)));
         }
         let mut rows = Rows::new(args.output, "keys", "   REVISION     BYTES  LEASE             KEY");
         while let Some(put) = state.next()? {

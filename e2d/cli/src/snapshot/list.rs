@@ -6,6 +6,7 @@ use crate::output::{Format, Table, json, note};
 use e2d_backup::snapshot::{Check, Manifest, Outcome, PREFIX};
 use e2d_core::base::id::SnapshotId;
 use e2d_core::state::branches::{BranchId, Origin};
+use e2d_runtime::store::misuse;
 use indicatif::BinaryBytes;
 use jiff::Timestamp;
 use serde::Serialize;
@@ -113,6 +114,14 @@ impl Row {
             from_manifest(|manifest| manifest.etcd_version.clone()),
             state,
         ]
+    }
+}
+
+pub(super) async fn note_stores_below(catalog: &Catalog) {
+    if catalog.items().is_empty()
+        && let Some(advice) = misuse::stores_below(&*catalog.store).await
+    {
+        note(&advice);
     }
 }
 

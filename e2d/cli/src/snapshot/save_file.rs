@@ -44,6 +44,10 @@ pub(super) async fn save(site: &SiteConfig, path: &Utf8Path, format: Format) -> 
             SaveError::Etcd(error) if error.kind == Kind::AuthRequired => {
                 (Exit::Failed, "check --etcd-password-file, or use `e2d snapshot save` and `e2d snapshot export`")
             }
+            SaveError::Etcd(_) if !datadir::state_dir(&site.data_dir).exists() => (
+                Exit::TryAgain,
+                "no e2d has run in this --data-dir; for any other etcd, use `etcdctl snapshot save` or `e2d agent`",
+            ),
             SaveError::Etcd(_) => (Exit::TryAgain, "check --data-dir, and that `e2d status` shows a running etcd"),
             SaveError::File(_) => (Exit::Failed, "name a file in a writable directory with enough free space"),
             SaveError::Database(_) => (Exit::Failed, "take the snapshot on another member"),

@@ -186,6 +186,14 @@ pub fn suspicious_values(raw: &RawConfig) -> Vec<Warning> {
         warnings.extend(values.iter().filter_map(|(text, origin)| suspicious::setting(key, text, origin)));
     }
     warnings.extend_from_slice(&raw.aws_warnings);
+
+    let is_set = |key: &'static Decl| matches!(raw.raw_values(key, &entries), Ok(Some(_)));
+    if is_set(&keys::BOOTSTRAP_ADDRS.decl) && !is_set(&keys::REQUIRED_CLUSTER_SIZE.decl) {
+        warnings.push(Warning {
+            message: "bootstrap-addrs names other nodes, but required-cluster-size is 1 by default".into(),
+            hint: "set --required-cluster-size to 3 or 5, or to 1 if this node is meant to serve alone".into(),
+        });
+    }
     warnings
 }
 

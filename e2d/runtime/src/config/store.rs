@@ -124,7 +124,9 @@ fn spelling(scheme: &str, rest: &str) -> Option<String> {
     let is_azure = matches!(scheme, "azure" | "azblob" | "abs" | "abfs" | "abfss" | "wasb" | "wasbs");
     let names_server = matches!(scheme, "http" | "https" | "minio") || (scheme == "s3" && host.contains(':'));
 
-    if is_azure || host.contains(".blob.core.") || host == "portal.azure.com" {
+    if scheme == "s3" && rest.contains('?') {
+        Some("use s3://BUCKET/PREFIX/ without a query, and set AWS_ENDPOINT_URL and AWS_REGION".into())
+    } else if is_azure || host.contains(".blob.core.") || host == "portal.azure.com" {
         Some("use az://CONTAINER/PREFIX/, and set AZURE_STORAGE_ACCOUNT to the account".into())
     } else if scheme == "gcs" || host.contains("google") {
         Some("use gs://BUCKET/PREFIX/".into())

@@ -276,6 +276,14 @@ fn a_wildcard_address_that_means_loopback_is_a_warning() {
 }
 
 #[test]
+fn peers_without_a_cluster_size_are_a_warning() {
+    let warnings = |given: &[(&str, &str)]| crate::config::suspicious_values(&flags(given)).len();
+
+    assert_eq!(warnings(&[("bootstrap-addrs", "10.0.0.2")]), 1);
+    assert_eq!(warnings(&[("bootstrap-addrs", "10.0.0.2"), ("required-cluster-size", "1")]), 0);
+}
+
+#[test]
 fn an_unknown_variable_is_a_warning() {
     let draft = parse(&raw_config(&[], &[("E2D_SNAPSHOT_URLL", "x"), ("E2D_ZZZ", "x"), ("OTHER", "x")], "")).unwrap();
     let messages: Vec<_> =

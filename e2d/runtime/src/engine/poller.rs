@@ -9,6 +9,7 @@ use crate::code::Code;
 use crate::config::RestoreFrom;
 use crate::engine::restore_from::origin;
 use crate::status::backups::{drill_age, last_drill, restorable};
+use crate::status::code::Code as StatusCode;
 use crate::status::degraded::Degraded;
 use crate::status::metrics::RecordedDrill;
 use crate::store::{classify_error, damaged, misuse, snapshots, unreadable};
@@ -203,9 +204,19 @@ struct Warnings {
     unreadable: usize,
     has_too_many: bool,
     had_lineage: bool,
+    has_searched_below: bool,
 }
 
 impl Warnings {
+    /// Warns once if an empty store contains others, one of which the operator may have meant.
+    async fn log_stores_below(&mut self, store: &dyn Store) {
+        if !std::mem::replace(&mut self.has_searched_below, true)
+            && let Some(advice) = misuse::stores_below(store).await
+        {
+            tracing::warn!(reason = %StatusCode::ConfigWarning, advice, "the backup store contains other stores");
+        }
+    }
+
     /// Warns once if the lineage object has disappeared. A cluster with quorum refills an emptied store within seconds,
     /// and nothing else then shows that the older backups are gone.
     fn log_lost_lineage(&mut self, store: &str, has_lineage: bool) {
@@ -402,6 +413,7 @@ async fn list(
     let is_empty = listing.contents.archives.is_empty() && listing.contents.others() == OtherBackups::Nothing;
     if is_empty {
         misuse::refuse_inner_directory(store).await?;
+        poller.warnings.log_stores_below(store).await;
     }
 
     // With `--restore-from`, an empty bootstrap is ruled out anyway (S2).

@@ -6,6 +6,9 @@ use e2d_backup::snapshot::{self, SnapshotName};
 use e2d_backup::store::{Key, Prefix, Store, StoreError};
 use e2d_core::base::id::Epoch;
 use e2d_core::state::lineage::{ClaimKind, Lineage};
+use std::collections::BTreeSet;
+
+const MAX_KEYS_BELOW: usize = 1000;
 
 /// Fails if the store's URL is that of a directory inside another backup store, and names that store.
 pub(crate) async fn refuse_inner_directory(store: &dyn Store) -> Result<(), StoreError> {
@@ -25,6 +28,25 @@ pub(crate) async fn refuse_inner_directory(store: &dyn Store) -> Result<(), Stor
 
     let source = format!("this is a directory inside a backup store, so use that store's URL, {outer}").into();
     Err(StoreError::Malformed { object: url, source })
+}
+
+/// Describes the backup stores below this one, which its operator may have meant if it has no backups itself.
+///
+/// A cluster may keep its backups beside those of others, so this is no error. It reads one page of keys.
+pub async fn stores_below(store: &dyn Store) -> Option<String> {
+    let page = store.list(&Prefix::default(), None, MAX_KEYS_BELOW).await.ok()?;
+
+    let directory_of_store = |key: &Key| {
+        let key = key.to_string();
+        let (directory, name) = key.split_at(key.rfind(&format!("/{}", snapshot::PREFIX))? + 1);
+        SnapshotName::parse(&Key::new(name).ok()?).map(|_| format!("{}{directory}", store.describe()))
+    };
+    let urls: BTreeSet<String> = page.entries.iter().filter_map(|entry| directory_of_store(&entry.key)).collect();
+
+    let urls = Vec::from_iter(urls).join(" and ");
+    (!urls.is_empty()).then(|| {
+        format!("{} has no backups, but there are some in {urls}; set --snapshot-url to use those", store.describe())
+    })
 }
 
 /// Describes an import that the store's cluster did not start from, because that cluster already had data.
@@ -71,6 +93,24 @@ mod tests {
         }
         for store in ["prod", "archives"] {
             refuse_inner_directory(&open(store)).await.unwrap();
+        }
+    }
+
+    #[tokio::test]
+    async fn the_parent_of_a_store_names_that_store() {
+        let scratch = tempfile::tempdir().unwrap();
+        let root = camino::Utf8Path::from_path(scratch.path()).unwrap();
+        let open = |path: &str| DirectoryStore::new(root.join(path), RootPolicy::MustExist);
+        for key in [format!("etcd/prod/{MANIFEST}"), "photos/archives/2020.jpg".into()] {
+            open("").put(&Key::new(key).unwrap(), b"", Condition::Absent).await.unwrap();
+        }
+
+        for parent in ["", "etcd"] {
+            let advice = stores_below(&open(parent)).await.unwrap();
+            assert!(advice.contains(&format!(" in {};", open("etcd/prod").describe())), "{advice}");
+        }
+        for other in ["etcd/prod", "photos"] {
+            assert_eq!(stores_below(&open(other)).await, None);
         }
     }
 }

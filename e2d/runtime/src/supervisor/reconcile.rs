@@ -345,6 +345,7 @@ impl Reconciler {
         let context = self.context.clone();
         match tokio::task::spawn_blocking(move || context.reload()).await {
             Ok(()) => {
+                tracing::info!("reloaded certificates and gossip keys; any other setting needs a restart");
                 self.gossip.rekey().await;
                 // The lineage object may now be signed with the previous key.
                 self.store_polling.requested += 1;

@@ -73,6 +73,8 @@ fn a_habit_from_another_tool_gets_our_spelling_as_its_only_tip() {
         ("e2d reload", "systemctl reload e2d"),
         ("e2d forget", "prune --dry-run"),
         ("e2d run --initial-cluster-state new", "leave this flag out"),
+        ("e2d agent --once", "e2d snapshot save"),
+        ("control-plane undo deployment/web --to-revision 2", "--revert"),
         ("control-plane template prod", "--cluster NAME"),
         ("control-plane config show --cluster prod", "every cluster in the file"),
         ("control-plane destroy", "control-plane down"),
@@ -86,6 +88,28 @@ fn a_habit_from_another_tool_gets_our_spelling_as_its_only_tip() {
         let tips: Vec<&str> = output.stderr.lines().filter(|line| line.contains("tip:")).collect();
         assert_eq!(output.code, 2, "{line}: {output:#?}");
         assert!(matches!(tips[..], [tip] if tip.contains(expected)), "{line}: {output:#?}");
+    }
+}
+
+#[test]
+fn a_value_is_guessed_only_for_a_typo_or_an_abbreviation() {
+    for (value, has_guess) in [("ca", false), ("etcd", true), ("gosip-key", true)] {
+        let output = run(&format!("control-plane rotate start --only {value}"));
+
+        assert_eq!(output.stderr.contains("tip:"), has_guess, "{value}: {output:#?}");
+    }
+}
+
+#[test]
+fn a_manifest_in_place_of_the_cluster_file_is_named() {
+    let directory = tempfile::tempdir().unwrap();
+    let manifest = directory.path().join("deploy.yaml");
+    std::fs::write(&manifest, "apiVersion: apps/v1\nkind: Deployment\n").unwrap();
+
+    for command in ["undo", "plan"] {
+        let output = run(&format!("control-plane {command} -f {}", manifest.display()));
+
+        assert!(output.stderr.contains("manifest"), "{command}: {output:#?}");
     }
 }
 

@@ -102,9 +102,11 @@ impl Arguments {
         if is_named {
             filter.namespace.get_or_insert_with(|| "default".into());
         } else if self.since.is_none() && self.revisions.is_none() {
+            let has_file = commands.source_flags.iter().any(|flag| flag == "--file");
+            let file_remark = if has_file { " (-f is the cluster file, not a manifest)" } else { "" };
             return Err(format!(
-                "expected an object as KIND/NAME or KIND NAME, --since TIME, or --helm-release NAME; to find the \
-                 mistake, run {}",
+                "expected an object as KIND/NAME or KIND NAME, --since TIME, or --helm-release NAME{file_remark}; to \
+                 find the mistake, run {}",
                 commands.summary()
             ));
         }

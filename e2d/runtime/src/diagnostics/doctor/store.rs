@@ -24,7 +24,8 @@ const IMMUTABLE_FIX: &str = "a restore must replace an object, so use a bucket w
     credentials that may overwrite; to restore this store, pass it as --restore-from";
 const OWN_CHECK: &str = "make sure that no rule deletes or archives the backups";
 const CONNECTIVITY_FIX: &str = "check --snapshot-url, the credentials and the network path to the store";
-const KEY_FIX: &str = "check --snapshot-key-file, --snapshot-passphrase-file and --snapshot-kms-key";
+const KEY_FIX: &str = "check --snapshot-key-file, --snapshot-passphrase-file and --snapshot-kms-key; if you have \
+    changed them, restart the daemon, because a reload keeps its old keys";
 
 /// Adds the backup store checks of `e2d doctor`: the master keys load, the store is accessible and is not a replica,
 /// and its snapshots can be opened. Of the snapshot problems, only the most severe is reported.
@@ -76,6 +77,11 @@ async fn expectations(checks: &mut Checks, site: &SiteConfig, store: &dyn Store,
 
     if let Err(error) = misuse::refuse_inner_directory(store).await {
         return checks.fail(NAME, chain(&error), "correct --snapshot-url");
+    }
+    if contents.archives.is_empty()
+        && let Some(advice) = misuse::stores_below(store).await
+    {
+        checks.warn(NAME, advice, "check --snapshot-url: on this store, `e2d run` starts an empty cluster");
     }
     if let Ok(versions) = store::versions::of_site(site)
         && let Ok(Some(emptied)) = Emptied::find(&*versions).await
