@@ -156,7 +156,12 @@ fn write_probe(directory: &Utf8Path) -> io::Result<()> {
 
 /// Returns whether all object permissions are granted.
 async fn bucket(checks: &mut Checks, store: &S3Store, access: &StoreAccess, mode: Option<RuleMode>) -> bool {
-    let permissions = store.check_permissions().await;
+    let mut permissions = store.check_permissions().await;
+    // An upload that cannot begin says nothing about the permission to abort one.
+    if permissions.iter().any(|(action, result)| *action == "s3:PutObject" && result.is_err()) {
+        permissions.retain(|(action, result)| *action != "s3:AbortMultipartUpload" || result.is_ok());
+    }
+
     let is_allowed = permissions.iter().all(|(_, result)| result.is_ok());
     for (action, result) in permissions {
         if let Err(error) = &result
