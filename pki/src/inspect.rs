@@ -10,6 +10,7 @@ pub(crate) mod walk;
 pub use problems::{Problem, problems};
 pub use render::{JSON_FORMAT_VERSION, blocks, json, table};
 
+use crate::GossipSecret;
 use crate::certificate::Certificate;
 use crate::chain;
 use crate::durable;
@@ -104,6 +105,15 @@ struct ParsedFile {
     error: Option<String>,
 }
 
+impl ParsedFile {
+    /// The key of a chain is its leaf's. During a rotation, that of a CA bundle is any one CA's.
+    fn has_certificate_for(&self, public_key: &[u8]) -> bool {
+        let is_bundle = self.certificates.iter().all(|certificate| certificate.is_authority);
+        let candidates = if is_bundle { &self.certificates[..] } else { &self.certificates[..1] };
+        candidates.iter().any(|certificate| certificate.public_key_info() == public_key)
+    }
+}
+
 /// Inspects files and directories. A directory is searched for `.crt`, `.cer`, `.cert`, `.pem` and `.key` files, up to
 /// four levels deep and 1000 files in total.
 #[must_use]
@@ -171,10 +181,19 @@ fn parse_file(path: &Utf8Path) -> ParsedFile {
         }
         // A key file need not contain certificates.
         Err(_) if parsed.holds_key => {}
+        Err(_) if path.extension() == Some("key") && is_symmetric_key(&content.bytes) => {
+            parsed.error = Some("a symmetric key, as for gossip or backups".into());
+        }
         Err(error) => parsed.error = Some(error.to_string()),
     }
 
     parsed
+}
+
+/// A private key in DER would also be accepted as key material, but is longer than 512 bits in hexadecimal, or binary.
+fn is_symmetric_key(content: &[u8]) -> bool {
+    let is_short_text = content.is_ascii() && content.trim_ascii().len() <= 128;
+    is_short_text && GossipSecret::from_key_file(content).is_ok()
 }
 
 fn report(file: &ParsedFile, all: &[ParsedFile], now: Timestamp) -> FileReport {
@@ -186,8 +205,7 @@ fn report(file: &ParsedFile, all: &[ParsedFile], now: Timestamp) -> FileReport {
         };
         Content::Certificates { certificates: file.certificates.iter().enumerate().map(report).collect() }
     } else if let Some(key) = &file.public_key {
-        let matches_key =
-            |other: &&ParsedFile| other.certificates.first().is_some_and(|leaf| leaf.public_key_info() == key);
+        let matches_key = |other: &&ParsedFile| other.has_certificate_for(key);
         Content::PrivateKey { certificates: all.iter().filter(matches_key).map(|other| other.path.clone()).collect() }
     } else {
         let why = file.error.clone().unwrap_or_else(|| "no certificate or private key found".into());
@@ -203,10 +221,14 @@ fn private_key_of(certificate: &Certificate, file: &ParsedFile, all: &[ParsedFil
     if let Some(found) = all.iter().find(matches_key) {
         return PrivateKeyFile::Found(found.path.clone());
     }
+
     let sibling = file.path.with_extension("key");
-    match all.iter().find(|other| other.path == sibling && other.holds_key) {
-        Some(other) => PrivateKeyFile::Another(other.path.clone()),
-        None => PrivateKeyFile::Absent,
+    let sibling = all.iter().find(|other| other.path == sibling && other.holds_key);
+    let is_for_this_file =
+        |other: &ParsedFile| other.public_key.as_ref().is_some_and(|key| file.has_certificate_for(key));
+    match sibling {
+        Some(other) if !is_for_this_file(other) => PrivateKeyFile::Another(other.path.clone()),
+        _ => PrivateKeyFile::Absent,
     }
 }
 

@@ -154,6 +154,20 @@ fn verdict_reflects_validity_period_and_version() {
     );
 }
 
+#[test]
+fn the_files_of_a_ca_rotation_show_no_mismatch() {
+    let (old, new) = (member_pki(), member_pki());
+    let bundle = [&old, &new].map(|fixture| std::fs::read_to_string(fixture.path("ca.crt")).unwrap());
+    new.write("ca.crt", bundle.concat());
+    new.write("gossip.key", new.openssl("rand -base64 32"));
+
+    let table = inspect::table(&inspect_dir(&new), now());
+
+    for wrong in ["MISMATCH", "no matching certificate", "not PEM"] {
+        assert!(!table.contains(wrong), "{table}");
+    }
+}
+
 /// Certificate fields are untrusted input.
 #[test]
 fn terminal_control_characters_are_escaped() {
