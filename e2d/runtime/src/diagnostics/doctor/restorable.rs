@@ -10,7 +10,7 @@ use crate::store::audit::{AuditError, StoreAudit, audit};
 use e2d_core::base::id::Revision;
 use e2d_support::error::chain;
 
-const PRIMARY_FIX: &str = "a running cluster repairs this within a minute, or at once with `e2d snapshot save`; if it is stopped, keep its disks";
+const PRIMARY_FIX: &str = "fix any failure above first; a running cluster then repairs this within a minute, or at once with `e2d snapshot save`; if it is stopped, keep its disks";
 const UNREADABLE_FIX: &str =
     "check the store's master key and permissions; if its lineage object is truncated, delete that";
 const REPLICA_FIX: &str = "a running cluster repairs this at its next copy, or run `e2d snapshot copy`; if that is refused, take a new snapshot first";
