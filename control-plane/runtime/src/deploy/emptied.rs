@@ -4,7 +4,7 @@ use super::deployed::Target;
 use crate::code::Code;
 use crate::error::Coded;
 use anyhow::Result;
-use control_plane_aws::ErrorKind;
+use control_plane_aws::{AwsError, ErrorKind};
 use e2d_terminal::exit::Exit;
 
 /// The setting in `components.e2d` with which the controllers read the bucket's old versions.
@@ -17,7 +17,7 @@ enum Backups {
     NeverWritten,
     /// No objects, but an old version of the lineage object.
     Deleted,
-    /// No objects, and the credentials may not list versions. The controllers make the same check.
+    /// The credentials may not list the backups, as those of a scheduled `resume`. The controllers make the same check.
     Unknown,
 }
 
@@ -31,17 +31,20 @@ pub async fn check(target: &Target) -> Result<()> {
 }
 
 async fn observe(target: &Target) -> Result<Backups> {
+    match list(target).await {
+        Err(error) if error.kind == ErrorKind::Denied => Ok(Backups::Unknown),
+        result => Ok(result?),
+    }
+}
+
+async fn list(target: &Target) -> Result<Backups, AwsError> {
     let (aws, bucket, prefix) = (&target.aws, target.bucket(), target.names.backup_prefix());
     if aws.has_objects(&bucket, &prefix).await? {
         return Ok(Backups::Present);
     }
 
-    match aws.has_version(&bucket, &format!("{prefix}lineage")).await {
-        Ok(true) => Ok(Backups::Deleted),
-        Ok(false) => Ok(Backups::NeverWritten),
-        Err(error) if error.kind == ErrorKind::Denied => Ok(Backups::Unknown),
-        Err(error) => Err(error.into()),
-    }
+    let had_lineage = aws.has_version(&bucket, &format!("{prefix}lineage")).await?;
+    Ok(if had_lineage { Backups::Deleted } else { Backups::NeverWritten })
 }
 
 fn review(backups: Backups, is_recovery: bool, url: &str, key: &str) -> Result<(), Coded> {

@@ -11,6 +11,8 @@ use std::collections::BTreeSet;
 const ACCOUNT: &str = "123456789012";
 /// Needed only for a launch that is late, and for an instance that is protected from scale-in.
 const OCCASIONAL_ACTIONS: [&str; 2] = ["autoscaling:DescribeScalingActivities", "autoscaling:SetInstanceProtection"];
+/// `resume` looks for deleted backups if it may. The policy gives no access to them, so this request is denied here.
+const DENIED_ACTION: &str = "s3:ListBucket";
 
 /// Runs the `ExecStart` line of the `pause` or `resume` unit, and returns its AWS requests.
 pub(super) fn start(account: &Account, verb: &str) -> Result<Vec<Call>> {
@@ -20,14 +22,19 @@ pub(super) fn start(account: &Account, verb: &str) -> Result<Vec<Call>> {
     let words = shlex::split(&line).context("invalid ExecStart")?;
 
     let before = account.cloud.calls().len();
+    account.cloud.configure(|conditions| conditions.operator.denied_action = Some(DENIED_ACTION.into()));
     let output = account.command(&words[0]).args(&words[1..]).current_dir("/").env_remove("HOME").output()?;
+    account.cloud.configure(|conditions| conditions.operator.denied_action = None);
+
     let log = String::from_utf8_lossy(&output.stderr);
     fs_err::write(account.path().join(format!("commands/timer-{verb}.err")), &output.stderr)?;
     ensure!(output.status.success() && !log.contains("warning:"), "{line}: {}\n{log}", output.status);
 
     // GetCallerIdentity needs no permission.
     let mut calls = account.cloud.calls().split_off(before);
-    calls.retain(|call| call.instance.is_none() && call.action != "sts:GetCallerIdentity");
+    calls.retain(|call| {
+        call.instance.is_none() && !["sts:GetCallerIdentity", DENIED_ACTION].contains(&call.action.as_str())
+    });
     Ok(calls)
 }
 
