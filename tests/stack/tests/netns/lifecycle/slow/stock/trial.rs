@@ -1,7 +1,8 @@
 //! `control-plane trial`, from its first step to its cleanup.
 
 use anyhow::{Result, ensure};
-use e2d_testkit::wait_for;
+use e2d_testkit::{run_command, wait_for};
+use e2d_tests_cloud::Cloud;
 use e2d_tests_stack::Account;
 use std::time::Duration;
 
@@ -15,9 +16,14 @@ fn a_trial_passes_every_step_and_leaves_no_machine() -> Result<()> {
     println!("the account is in {}", account.path());
     account.edit_file(|file| file["clusters"][0]["node_groups"][1]["max_size"] = 2.into())?;
 
+    // An IAM token is a signed URL of STS, and the authenticator accepts only the real name, which the VPC also serves.
+    let mut trial = account.cli(&["trial", "--yes"]);
+    trial.env("AWS_ENDPOINT_URL_STS", "https://sts.us-east-1.amazonaws.com");
+    trial.env("AWS_CA_BUNDLE", account.path().join(Cloud::CA_FILE));
+
     let (trial, autoscaler) = std::thread::scope(|scope| {
         let autoscaler = scope.spawn(|| stand_in_for_the_autoscaler(&account));
-        (account.succeed(&["trial", "--yes"]), autoscaler.join())
+        (run_command(&mut trial), autoscaler.join())
     });
     let trial = trial?;
     autoscaler.expect("the autoscaler's thread panicked")?;
@@ -28,12 +34,12 @@ fn a_trial_passes_every_step_and_leaves_no_machine() -> Result<()> {
     ensure!(!report.contains("123456789012"), "the report has the account's ID: {report}");
     ensure!(account.cloud.running()?.is_empty(), "instances are still running");
 
-    // The operator is inside the VPC, and the cluster has a single controller without a load balancer.
+    // The cluster has a single controller without a load balancer.
     let unchecked: Vec<&str> = report.lines().filter(|line| line.contains("| not checked: ")).collect();
-    let expected = ["Elastic IPs", "keeps writing", "API load balancer"];
+    let expected = ["keeps writing", "API load balancer"];
     ensure!(unchecked.len() == expected.len(), "{report}");
     ensure!(unchecked.iter().zip(expected).all(|(line, topic)| line.contains(topic)), "{report}");
-    ensure!(trial.stdout.contains("11 of 14 assumptions are confirmed"), "{trial}");
+    ensure!(trial.contains("12 of 14 assumptions are confirmed"), "{trial}");
     account.finish()
 }
 
