@@ -97,7 +97,7 @@ mod tests {
     fn paths_with_spaces_and_quotes_stay_one_flag_each() {
         let locations = Locations {
             cargo_home: "/home/a user/.cargo".into(),
-            target: "/work/\"e2d\"/target".into(),
+            target: "/src/\"e2d\"/target".into(),
             sysroot: "/rust".into(),
             compiler_commit: "0123abc".into(),
         };
@@ -106,7 +106,7 @@ mod tests {
 
         let expected = vec![
             "--remap-path-prefix=/home/a user/.cargo=/cargo",
-            "--remap-path-prefix=/work/\"e2d\"/target=/target",
+            "--remap-path-prefix=/src/\"e2d\"/target=/target",
             "--remap-path-prefix=/rust/lib/rustlib/src/rust=/rustc/0123abc",
         ];
         assert_eq!(setting["target"]["x86_64-unknown-linux-gnu"]["rustflags"], expected.into());
