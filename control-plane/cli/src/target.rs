@@ -2,7 +2,7 @@
 
 use super::cluster_file::{read_cluster_file, select_cluster};
 use super::failed;
-use camino::{Utf8Path, Utf8PathBuf};
+use camino::Utf8PathBuf;
 use clap::Args;
 use control_plane_runtime::cluster::{Cluster, ClusterFile};
 use control_plane_runtime::code::Code;
@@ -32,10 +32,6 @@ pub(super) struct TargetArgs {
 }
 
 impl TargetArgs {
-    pub(super) fn file(&self) -> &Utf8Path {
-        &self.file
-    }
-
     /// Returns the flags that select the same cluster in another command.
     pub(super) fn flags(&self) -> Vec<String> {
         let mut flags = Vec::new();

@@ -25,7 +25,7 @@ pub struct TrialArgs {
     /// Directory with the binaries to install, as for `up`
     #[arg(long, value_name = "DIR")]
     package: Option<Utf8PathBuf>,
-    /// Time limit for each wait of `up`, `roll`, `pause` and `resume`
+    /// Time limit for each wait of `up`, `roll`, `pause` and `resume`, and for an outage before the cleanup
     #[arg(long, value_name = "DURATION", default_value = "20m", value_parser = timeout)]
     timeout: Duration,
     #[command(flatten)]
@@ -37,11 +37,10 @@ pub struct TrialArgs {
 
 impl TrialArgs {
     pub(super) fn run(self) -> Result<(), Failure> {
-        let file = self.target.file().to_owned();
-        let options = Options { file, package: self.package, report: self.report, timeout: self.timeout };
+        let options = Options { package: self.package, report: self.report, timeout: self.timeout };
 
         let summary = self.target.run(async |target| {
-            let question = Box::pin(trial::preview(&target)).await?;
+            let question = Box::pin(trial::preview(&target, &options)).await?;
             if self.dry_run {
                 return Ok("dry run: nothing was changed\n".into());
             }

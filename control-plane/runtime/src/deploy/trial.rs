@@ -3,24 +3,27 @@
 //! `plan` has the steps and their decisions. Each command is a `child` process, so that a trial runs exactly what an
 //! operator would, and outlives a crash of any step. `experiments` and `traffic` observe the `assumptions` that no
 //! command confirms by passing.
+//!
+//! The commands read a copy of the cluster file, so that an edit cannot lead them to another cluster. The copy tags the
+//! resources with the trial's ID, by which `cleanup` recognizes them.
 
 mod assumptions;
 mod child;
+mod cleanup;
 mod experiments;
 mod plan;
 mod report;
 mod traffic;
 
 use crate::code::Code;
-use crate::deploy::cloudformation::Layer;
 use crate::deploy::deployed::{Deployed, Target};
-use crate::deploy::disks::cluster_disks;
 use crate::support::progress;
 use anyhow::{Context as _, Result};
 use assumptions::{Assumption, Outcome};
 use camino::{Utf8Path, Utf8PathBuf};
 use child::{OnSignal, Signals};
-use control_plane_aws::Group;
+use cleanup::existing;
+use control_plane_aws::{Aws, Group};
 use e2d_terminal::output::note;
 use experiments::{Experiments, Outcomes};
 use plan::Step;
@@ -28,19 +31,19 @@ use report::{Entry, Report, Verdict};
 use std::time::{Duration, Instant};
 use traffic::Traffic;
 
-/// A deletion can fail on a resource that AWS is still releasing.
-const CLEANUP_ATTEMPTS: usize = 3;
+const FILE: &str = "cluster.yaml";
+const CHANGED_FILE: &str = "changed.yaml";
 
 pub struct Options {
-    pub file: Utf8PathBuf,
     pub package: Option<Utf8PathBuf>,
     pub report: Utf8PathBuf,
     pub timeout: Duration,
 }
 
 /// Checks that the cluster does not exist, prints the steps and the cost, and returns the question to ask.
-pub async fn preview(target: &Target) -> Result<String> {
+pub async fn preview(target: &Target, options: &Options) -> Result<String> {
     plan::check_unused(&Box::pin(existing(target)).await?, &target.cluster)?;
+    report::check_path(&options.report)?;
 
     for step in plan::STEPS.iter().chain([&Step::Down]) {
         progress::line(&format!("* {step}"));
@@ -54,23 +57,24 @@ pub async fn run(target: &Target, options: &Options) -> Result<String> {
     // A trial of the same file may have started while the operator was being asked.
     plan::check_unused(&Box::pin(existing(target)).await?, &target.cluster)?;
 
-    let scratch = tempfile::tempdir()?;
-    let directory = <&Utf8Path>::try_from(scratch.path())?;
-    let mut trial = Trial { target, options, directory, signals: Signals::new()?, report: Report::new(target) };
-    fs_err::write(trial.changed_file(), plan::with_new_launch_template(&target.file, &target.cluster)?)?;
-    trial.write_report()?;
+    let mut scratch = tempfile::tempdir()?;
+    let directory = Utf8PathBuf::try_from(scratch.path().to_owned())?;
+    let mut trial = Trial::prepare(target, options, &directory)?;
 
     for step in plan::STEPS {
         if Box::pin(trial.record(step)).await != Verdict::Passed {
+            note("the trial ends here, so ignore that step's advice to run another command");
             break;
         }
     }
     note("deleting the cluster; Ctrl-C does not stop this");
-    Box::pin(trial.record(Step::Down)).await;
+    let cleanup = Box::pin(trial.record(Step::Down)).await;
+    // The command that repeats the cleanup needs the trial's cluster file.
+    scratch.disable_cleanup(cleanup == Verdict::Failed);
 
     let written = trial.write_report();
     let refuted = trial.report.select(|outcome| matches!(outcome, Outcome::Refuted(_)));
-    plan::conclude(&trial.report.entries, &refuted, &trial.arguments(Step::Down), &options.report).and(written)?;
+    plan::conclude(&trial.report.entries, &refuted, &trial.report.cleanup_command, &options.report).and(written)?;
 
     Ok(format!(
         "Every step passed, and the cluster has been deleted. {} of {} assumptions are confirmed. The report is in {}, \
@@ -81,39 +85,43 @@ pub async fn run(target: &Target, options: &Options) -> Result<String> {
     ))
 }
 
-/// Lists what the account has of the cluster, which is everything that the cleanup deletes.
-async fn existing(target: &Target) -> Result<Vec<String>> {
-    let Target { aws, names, account, .. } = target;
-    let mut found = Vec::new();
-
-    for layer in Layer::ALL.into_iter().chain([Layer::Issuer]) {
-        found.extend(aws.stack(&layer.stack(names)).await?.map(|stack| format!("stack {}", stack.name)));
-    }
-    if aws.bucket_exists(&target.bucket(), account).await? {
-        found.push(format!("bucket {}", target.bucket()));
-    }
-    if !aws.parameters(&names.secrets_path()).await?.is_empty() {
-        found.push(format!("parameters in {}", names.secrets_path()));
+/// Each command resolves the credentials again, and an edited profile could lead it to another account's cluster.
+async fn check_account(target: &Target) -> Result<()> {
+    let account = Aws::connect(Some(&target.names.region)).await.caller().await?.account;
+    if account == target.account {
+        return Ok(());
     }
 
-    // `pause` would stop these too.
-    found.extend(aws.groups_tagged(&names.agent_tags()).await?.iter().map(|group| format!("group {}", group.name)));
-    found.extend(cluster_disks(target).await?.iter().map(|disk| format!("volume {}", disk.id)));
-    Ok(found)
+    let message = format!("the credentials are now those of account {account}, and not of {}", target.account);
+    Err(Code::TrialRefused.error(message).into())
 }
 
 struct Trial<'a> {
     target: &'a Target,
     options: &'a Options,
-    /// Holds the kubeconfigs and the changed cluster file.
+    id: String,
+    /// Holds the kubeconfigs and the cluster files.
     directory: &'a Utf8Path,
     signals: Signals,
     report: Report,
 }
 
-impl Trial<'_> {
-    fn changed_file(&self) -> Utf8PathBuf {
-        self.directory.join("changed.yaml")
+impl<'a> Trial<'a> {
+    fn prepare(target: &'a Target, options: &'a Options, directory: &'a Utf8Path) -> Result<Self> {
+        let mut random = [0; 8];
+        aws_lc_rs::rand::fill(&mut random).ok().context("the random number generator failed")?;
+        let id = format!("{:016x}", u64::from_le_bytes(random));
+
+        let file = plan::own_file(&target.file, &target.cluster, &id);
+        fs_err::write(directory.join(FILE), serde_saphyr::to_string(&file)?)?;
+        fs_err::write(directory.join(CHANGED_FILE), serde_saphyr::to_string(&plan::with_new_launch_template(file))?)?;
+
+        let path = shlex::try_quote(directory.join(FILE).as_str())?.into_owned();
+        let report = Report::new(target, format!("control-plane down --delete-backups --file {path}"));
+        let trial = Self { target, options, id, directory, signals: Signals::new()?, report };
+
+        trial.write_report()?;
+        Ok(trial)
     }
 
     fn iam_kubeconfig(&self) -> Utf8PathBuf {
@@ -150,15 +158,12 @@ impl Trial<'_> {
     }
 
     fn arguments(&self, step: Step) -> Vec<String> {
-        let Options { file, package, timeout, .. } = self.options;
+        let Options { package, timeout, .. } = self.options;
         let mut arguments: Vec<String> = step.command().iter().map(ToString::to_string).collect();
         let mut add = |flag: &str, value: &str| arguments.extend([flag.into(), value.into()]);
 
-        // The cleanup names the operator's file, so that they can repeat it.
         let is_changed = step == Step::Change || self.report.has_passed(Step::Change);
-        let file = if is_changed && step != Step::Down { &self.changed_file() } else { file };
-        add("--file", file.as_str());
-        add("--cluster", &self.target.name);
+        add("--file", self.directory.join(if is_changed { CHANGED_FILE } else { FILE }).as_str());
 
         if matches!(step, Step::Up | Step::Change | Step::Roll | Step::Pause | Step::Resume) {
             add("--timeout", &format!("{}s", timeout.as_secs()));
@@ -174,8 +179,8 @@ impl Trial<'_> {
     }
 
     async fn run_command(&mut self, step: Step, output: &mut Vec<String>) -> Result<Verdict> {
-        let on_signal = if step == Step::Down { OnSignal::Continue } else { OnSignal::Interrupt };
-        child::run(&self.arguments(step), &mut self.signals, on_signal, output).await
+        Box::pin(check_account(self.target)).await?;
+        child::run(&self.arguments(step), &mut self.signals, OnSignal::Interrupt, output).await
     }
 
     async fn experiment(&mut self, step: Step) -> Result<Verdict> {
@@ -234,32 +239,5 @@ impl Trial<'_> {
 
     async fn controller_groups(&self) -> Result<Vec<Group>> {
         Deployed::load(self.target).await?.groups().await
-    }
-
-    /// Succeeds only once the account shows nothing of the cluster.
-    async fn clean_up(&mut self, output: &mut Vec<String>) -> Result<Verdict> {
-        let mut attempt = 1;
-        loop {
-            match Box::pin(self.delete_everything(output)).await {
-                Err(error) if attempt < CLEANUP_ATTEMPTS => note(&format!("{error:#}; trying again")),
-                result => return result.map(|()| Verdict::Passed),
-            }
-            attempt += 1;
-        }
-    }
-
-    async fn delete_everything(&mut self, output: &mut Vec<String>) -> Result<()> {
-        self.run_command(Step::Down, output).await?;
-
-        // `down` keeps volumes, and a killed `verify` leaves one.
-        for disk in cluster_disks(self.target).await? {
-            self.target.aws.delete_volume(&disk.id).await?;
-        }
-
-        let left = Box::pin(existing(self.target)).await?;
-        if left.is_empty() {
-            return Ok(());
-        }
-        Err(Code::TeardownPending.error(format!("the account still has {}", left.join(", "))).into())
     }
 }

@@ -14,7 +14,7 @@ pub(super) enum Assumption {
     ElasticIps,
     IamKubeconfig,
     TerminationQueue,
-    LaunchRetry,
+    Replacement,
     AutoscalerRole,
     UpdateInPlace,
     InterfaceRelease,
@@ -53,7 +53,7 @@ impl Assumption {
         Self::ElasticIps,
         Self::IamKubeconfig,
         Self::TerminationQueue,
-        Self::LaunchRetry,
+        Self::Replacement,
         Self::AutoscalerRole,
         Self::UpdateInPlace,
         Self::InterfaceRelease,
@@ -68,7 +68,7 @@ impl Assumption {
     pub(super) fn shown_by(self) -> Option<Step> {
         match self {
             Self::Quotas | Self::FixedInterfaces => Some(Step::Up),
-            Self::LaunchRetry => Some(Step::Terminate),
+            Self::Replacement => Some(Step::Terminate),
             Self::UpdateInPlace => Some(Step::Change),
             Self::InterfaceRelease => Some(Step::Roll),
             Self::Restore => Some(Step::Resume),
@@ -93,15 +93,15 @@ impl fmt::Display for Assumption {
             Self::ElasticIps => "Controllers are reachable at their Elastic IPs.",
             Self::IamKubeconfig => "STS accepts the IAM kubeconfig.",
             Self::TerminationQueue => "EventBridge delivers to the encrypted termination queue.",
-            Self::LaunchRetry => "Auto Scaling replaces a terminated controller, although its ENI is in use at first.",
+            Self::Replacement => "Auto Scaling replaces a terminated controller, at the same address.",
             Self::AutoscalerRole => "The cluster autoscaler's role may resize a node group.",
             Self::UpdateInPlace => "A new launch template version updates its group in place.",
-            Self::InterfaceRelease => "A controller's termination hook runs, and its ENI is released.",
+            Self::InterfaceRelease => "A controller's ENI is released in time for its replacement during a roll.",
             Self::WritesDuringRoll => "A client that tries all API addresses keeps writing during a roll.",
             Self::IngressDuringRoll => "Auto Scaling deregisters a worker before it stops serving.",
             Self::ApiBalancerDuringRoll => "The API load balancer stops using a controller before it stops serving.",
             Self::Restore => "New controllers restore a paused cluster from its backups.",
-            Self::InterfacesDetach => "The CNI's interfaces detach during `down`.",
+            Self::InterfacesDetach => "No network interface keeps `down` from deleting the stacks.",
         })
     }
 }

@@ -102,7 +102,7 @@ impl Experiments<'_> {
         Ok(if was_cordoned { Outcome::Confirmed(None) } else { refuted })
     }
 
-    /// The old instance keeps its ENI through its termination hook, so Auto Scaling's first launch fails.
+    /// The old instance keeps its ENI through its termination hook, so Auto Scaling may have to retry its launch.
     async fn terminate_controller(&self) -> Result<()> {
         let Deployed { target, outputs, .. } = self.deployed;
         let controller = outputs.controllers.first().context("the stack has no controller")?;

@@ -9,6 +9,10 @@ use camino::Utf8Path;
 use control_plane_aws::Group;
 use std::fmt;
 
+/// Its value is the trial's ID.
+const TAG: &str = "control-plane-trial";
+const NOTHING_LEFT: &str = "the account has nothing of its cluster";
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Step {
     Up,
@@ -63,17 +67,22 @@ impl fmt::Display for Step {
 
 /// The cleanup deletes backups and secrets, so a trial must be the one that creates them.
 pub(super) fn check_unused(existing: &[String], cluster: &Cluster) -> Result<()> {
-    if cluster.backup_replica.is_some() {
-        let error = Code::TrialRefused.error("a trial would leave the cluster's `backup_replica` behind");
-        return Err(error.hint("remove `backup_replica` from the cluster file").into());
+    let lasting =
+        [("backup_replica", cluster.backup_replica.is_some()), ("backup_lock", cluster.backup_lock.is_some())];
+    if let Some((field, _)) = lasting.into_iter().find(|(_, is_set)| *is_set) {
+        let error = Code::TrialRefused.error(format!("with `{field}`, a trial could not delete all of its backups"));
+        return Err(error.hint(format!("remove `{field}` from the cluster file")).into());
     }
     if existing.is_empty() {
         return Ok(());
     }
 
     let message = format!("a trial ends by deleting its cluster, but the account already has {}", existing.join(", "));
-    let hint =
-        "write a file for a new environment: `control-plane init --cluster trial --allow ADDRESS --file trial.yaml`";
+    let other = format!("{}-2", cluster.name.as_deref().unwrap_or("trial"));
+    let hint = format!(
+        "if a killed trial has left that, its report has the command that deletes it; otherwise write a file for a new \
+         environment: `control-plane init --cluster {other} --allow ADDRESS --file {other}.yaml`"
+    );
     Err(Code::TrialRefused.error(message).hint(hint).into())
 }
 
@@ -86,13 +95,19 @@ pub(super) fn cost(cluster: &Cluster) -> String {
     )
 }
 
-/// Returns the text of a cluster file whose controllers have another launch template.
-pub(super) fn with_new_launch_template(file: &ClusterFile, cluster: &Cluster) -> Result<String> {
-    let mut file = file.clone();
-    for selected in file.clusters.iter_mut().filter(|one| one.name == cluster.name) {
-        selected.rootfs_size_gb += 1;
+/// Returns a file with only this cluster, so that no other cluster's settings reach the bucket.
+pub(super) fn own_file(file: &ClusterFile, cluster: &Cluster, id: &str) -> ClusterFile {
+    let (mut file, mut cluster) = (file.clone(), cluster.clone());
+    cluster.tags.insert(TAG.into(), id.into());
+    file.clusters = vec![cluster];
+    file
+}
+
+pub(super) fn with_new_launch_template(mut file: ClusterFile) -> ClusterFile {
+    for cluster in &mut file.clusters {
+        cluster.rootfs_size_gb += 1;
     }
-    Ok(serde_saphyr::to_string(&file)?)
+    file
 }
 
 pub(super) fn check_updated_in_place(before: &[Group], after: &[Group]) -> Result<()> {
@@ -109,8 +124,8 @@ pub(super) fn check_updated_in_place(before: &[Group], after: &[Group]) -> Resul
     Ok(())
 }
 
-/// Returns the command's own result. A failed cleanup comes first, because it goes on costing money.
-pub(super) fn conclude(entries: &[Entry], refuted: &[Assumption], cleanup: &[String], report: &Utf8Path) -> Result<()> {
+/// Returns the command's own result. A failed cleanup comes first, because AWS charges for what is left.
+pub(super) fn conclude(entries: &[Entry], refuted: &[Assumption], cleanup: &str, report: &Utf8Path) -> Result<()> {
     let read_report = format!("read {report}, and attach it if you report a bug");
 
     let Some(Entry { step, verdict, .. }) = entries.iter().rfind(|entry| entry.verdict != Verdict::Passed) else {
@@ -122,17 +137,17 @@ pub(super) fn conclude(entries: &[Entry], refuted: &[Assumption], cleanup: &[Str
         return Err(Code::ClusterCheckFailed.error(message).hint(read_report).into());
     };
 
-    let error = if *step == Step::Down {
-        let message = format!("the cleanup failed, and AWS charges for what is left; {report} lists it");
-        Code::TeardownPending
-            .error(message)
-            .hint(format!("fix the cause, and run `control-plane {}`", cleanup.join(" ")))
-    } else if *verdict == Verdict::Interrupted {
-        let message = format!("the trial was interrupted during `{step}`; the cluster has been deleted");
-        Code::OperationInterrupted.error(message).hint("run `control-plane trial` again")
-    } else {
-        let message = format!("the trial failed at `{step}`; the cluster has been deleted");
-        Code::ClusterCheckFailed.error(message).hint(read_report)
+    let error = match (step, verdict) {
+        (_, Verdict::Refused) => Code::TrialRefused
+            .error("another command has created this cluster since the trial started, so the trial has deleted nothing")
+            .hint("find out who uses the cluster, and give the trial a file for another environment"),
+        (Step::Down, _) => Code::TeardownPending
+            .error(format!("the cleanup failed, and AWS charges for what is left; {report} has the cause"))
+            .hint(format!("fix the cause, and run `{cleanup}`")),
+        (_, Verdict::Interrupted) => Code::OperationInterrupted
+            .error(format!("the trial was interrupted during `{step}`; {NOTHING_LEFT}"))
+            .hint("repeat the command to start a new trial"),
+        _ => Code::ClusterCheckFailed.error(format!("the trial failed at `{step}`; {NOTHING_LEFT}")).hint(read_report),
     };
     Err(error.into())
 }
@@ -155,19 +170,23 @@ mod tests {
         let plain = file("").clusters.remove(0);
         let mut replicated = plain.clone();
         replicated.backup_replica = serde_json::from_value(json!({"region": "us-west-2"})).unwrap();
+        let locked = file("backup_lock: {days: 1}").clusters.remove(0);
 
         assert!(check_unused(&[], &plain).is_ok());
+        assert_eq!(Code::of(&check_unused(&[], &locked).unwrap_err()), Code::TrialRefused);
         assert_eq!(Code::of(&check_unused(&["bucket b".into()], &plain).unwrap_err()), Code::TrialRefused);
         assert_eq!(Code::of(&check_unused(&[], &replicated).unwrap_err()), Code::TrialRefused);
     }
 
     #[test]
-    fn the_changed_file_differs_only_in_the_volumes_size() {
-        let original = file("rootfs_size_gb: 40");
-        let text = with_new_launch_template(&original, &original.clusters[0]).unwrap();
+    fn the_changed_file_has_one_cluster_with_the_tag_and_a_larger_volume() {
+        let mut original = file("rootfs_size_gb: 40");
+        original.clusters.extend(file("backup_lock: {days: 1}").clusters);
 
-        let (changed, _) = cluster::from_text(&text, "changed".into()).unwrap();
-        assert_eq!(json!(changed), json!(file("rootfs_size_gb: 41")));
+        let changed = with_new_launch_template(own_file(&original, &original.clusters[0], "f00d"));
+
+        let (read, _) = cluster::from_text(&serde_saphyr::to_string(&changed).unwrap(), "changed".into()).unwrap();
+        assert_eq!(json!(read), json!(file("rootfs_size_gb: 41, tags: {control-plane-trial: f00d}")));
     }
 
     #[test]
@@ -190,7 +209,7 @@ mod tests {
 
     #[test]
     fn a_refuted_assumption_fails_a_trial_whose_steps_have_passed() {
-        let error = conclude(&[], &[Assumption::TerminationQueue], &[], "report".into()).unwrap_err();
+        let error = conclude(&[], &[Assumption::TerminationQueue], "", "report".into()).unwrap_err();
 
         assert_eq!(Code::of(&error), Code::ClusterCheckFailed);
         assert!(error.to_string().contains("termination queue"), "{error}");
@@ -198,7 +217,7 @@ mod tests {
 
     #[test]
     fn a_failed_cleanup_is_reported_before_a_failed_step() {
-        use Verdict::{Failed, Interrupted, Passed};
+        use Verdict::{Failed, Interrupted, Passed, Refused};
 
         for (up, down, expected) in [
             (Passed, Passed, None),
@@ -206,9 +225,10 @@ mod tests {
             (Interrupted, Passed, Some(Code::OperationInterrupted)),
             (Interrupted, Failed, Some(Code::TeardownPending)),
             (Passed, Failed, Some(Code::TeardownPending)),
+            (Failed, Refused, Some(Code::TrialRefused)),
         ] {
             let entry = |step, verdict| Entry { step, verdict, duration: Duration::ZERO, output: Vec::new() };
-            let result = conclude(&[entry(Step::Up, up), entry(Step::Down, down)], &[], &[], "report".into());
+            let result = conclude(&[entry(Step::Up, up), entry(Step::Down, down)], &[], "", "report".into());
             assert_eq!(result.err().map(|error| Code::of(&error)), expected, "{up:?} {down:?}");
         }
     }

@@ -1,11 +1,17 @@
-//! Renders a trial's report as Markdown that is safe to attach to a bug. Pure.
+//! Renders a trial's report as Markdown that is safe to attach to a bug.
 
 use super::assumptions::{Assumption, Outcome};
 use super::plan::{STEPS, Step};
+use crate::code::Code;
 use crate::deploy::deployed::Target;
+use crate::node::boot::observe::hostname;
+use anyhow::Result;
+use camino::Utf8Path;
+use e2d_support::input;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+const TITLE: &str = "# control-plane trial";
 /// How much of a failed step's output is kept, from its end.
 const MAX_LINES: usize = 60;
 const ACCOUNT_ID_LENGTH: usize = 12;
@@ -18,6 +24,8 @@ pub(super) enum Verdict {
     Passed,
     Failed,
     Interrupted,
+    /// The cleanup has found another command's cluster.
+    Refused,
 }
 
 pub(super) struct Entry {
@@ -29,14 +37,30 @@ pub(super) struct Entry {
 
 pub(super) struct Report {
     summary: String,
-    /// The operator's ARN, whose session name is often an email address.
-    caller: String,
+    /// Each text that identifies the operator, with its replacement.
+    identities: Vec<(String, &'static str)>,
+    pub(super) cleanup_command: String,
     pub(super) entries: Vec<Entry>,
     pub(super) observed: BTreeMap<Assumption, Outcome>,
 }
 
+/// Refuses a path that cannot be written, or whose file is anything but an earlier report.
+pub(super) fn check_path(path: &Utf8Path) -> Result<()> {
+    let is_replaceable = |text: String| text.is_empty() || text.starts_with(TITLE);
+    let has_directory = path.parent().is_some_and(|parent| parent == "" || parent.is_dir());
+
+    let problem = if !has_directory || path.is_dir() {
+        "is not a file in an existing directory"
+    } else if path.is_file() && !input::read_to_string(path).is_ok_and(is_replaceable) {
+        "exists, and is not the report of a trial"
+    } else {
+        return Ok(());
+    };
+    Err(Code::TrialRefused.error(format!("--report: {path} {problem}")).hint("pass another path with --report").into())
+}
+
 impl Report {
-    pub(super) fn new(Target { cluster, names, caller_arn, .. }: &Target) -> Self {
+    pub(super) fn new(Target { cluster, names, caller_arn, .. }: &Target, cleanup_command: String) -> Self {
         let summary = format!(
             "control-plane {} in {}. Controllers: {} of type {}. Node groups: {}.",
             e2d_terminal::version::text(),
@@ -45,7 +69,13 @@ impl Report {
             cluster.instance_type,
             cluster.node_groups.len()
         );
-        Self { summary, caller: caller_arn.clone(), entries: Vec::new(), observed: BTreeMap::new() }
+
+        // The ARN's session name is often an email address. A lock names the host of its holder.
+        let mut identities = vec![(caller_arn.clone(), "CALLER"), (format!(" on {},", hostname()), " on HOST,")];
+        let allowed = cluster.api_access_cidrs.iter().filter(|cidr| cidr.prefix_len() > 0);
+        identities.extend(allowed.map(|cidr| (cidr.to_string(), "ALLOWED_CIDR")));
+
+        Self { summary, identities, cleanup_command, entries: Vec::new(), observed: BTreeMap::new() }
     }
 
     pub(super) fn has_passed(&self, step: Step) -> bool {
@@ -68,12 +98,23 @@ impl Report {
     }
 
     pub(super) fn render(&self) -> String {
-        let mut lines = vec!["# control-plane trial".into(), String::new(), self.summary.clone()];
+        let mut lines = vec![TITLE.into(), String::new(), self.summary.clone()];
+        lines.extend(self.cleanup_warning());
         lines.extend(self.step_table());
         lines.extend(self.assumption_table());
         lines.extend(self.entries.iter().filter_map(output_section));
 
-        redact(&lines.join("\n").replace(&self.caller, "CALLER")) + "\n"
+        let anonymize = |text: String, (identity, replacement): &(String, &str)| text.replace(identity, replacement);
+        redact(&self.identities.iter().fold(lines.join("\n"), anonymize)) + "\n"
+    }
+
+    /// The report is all that a killed trial leaves for its operator.
+    fn cleanup_warning(&self) -> Option<String> {
+        let is_settled = |entry: &Entry| entry.step == Step::Down && entry.verdict != Verdict::Failed;
+        let command = &self.cleanup_command;
+
+        (!self.entries.iter().any(is_settled))
+            .then(|| format!("\n**The cluster has not been deleted.** If the trial no longer runs, run `{command}`."))
     }
 
     fn step_table(&self) -> Vec<String> {
@@ -109,6 +150,7 @@ impl Verdict {
             Self::Passed => "passed",
             Self::Failed => "failed",
             Self::Interrupted => "interrupted",
+            Self::Refused => "refused",
         }
     }
 }
@@ -162,7 +204,8 @@ mod tests {
         };
         let caller = "arn:aws:sts::123456789012:assumed-role/admin/alice@example.com".into();
         let entries = entries.iter().map(entry).collect();
-        Report { summary: String::new(), caller, entries, observed: BTreeMap::new() }.render()
+        let (identities, cleanup_command) = (vec![(caller, "CALLER")], "delete it".into());
+        Report { summary: String::new(), identities, cleanup_command, entries, observed: BTreeMap::new() }.render()
     }
 
     #[test]
@@ -180,6 +223,32 @@ mod tests {
         ] {
             let report = render(&[(Step::Up, Verdict::Failed, line)]);
             assert!(report.contains(&format!("\n{expected}\n")), "{report}");
+        }
+    }
+
+    #[test]
+    fn a_report_has_the_cleanup_command_while_the_trials_cluster_may_exist() {
+        for (last, has_command) in [
+            ((Step::Up, Verdict::Passed, ""), true),
+            ((Step::Down, Verdict::Failed, ""), true),
+            ((Step::Down, Verdict::Passed, ""), false),
+            ((Step::Down, Verdict::Refused, ""), false),
+        ] {
+            assert_eq!(render(&[last]).contains("run `delete it`"), has_command, "{last:?}");
+        }
+    }
+
+    #[test]
+    fn a_report_replaces_only_an_earlier_report() {
+        let scratch = tempfile::tempdir().unwrap();
+        let directory = Utf8Path::from_path(scratch.path()).unwrap();
+        fs_err::write(directory.join("earlier.md"), render(&[])).unwrap();
+        fs_err::write(directory.join("clusters.yaml"), "clusters: []").unwrap();
+
+        for (name, is_accepted) in
+            [("new.md", true), ("earlier.md", true), ("clusters.yaml", false), ("absent/new.md", false), (".", false)]
+        {
+            assert_eq!(check_path(&directory.join(name)).is_ok(), is_accepted, "{name}");
         }
     }
 

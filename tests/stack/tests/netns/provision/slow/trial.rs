@@ -4,11 +4,12 @@
 
 use crate::provision::account::{assert_error, changes, finish, ids, statuses};
 use anyhow::{Context as _, Result, ensure};
+use camino::Utf8PathBuf;
 use e2d_testkit::{Signal, send_signal, wait_for};
 use e2d_tests_cloud::{InstanceState, TIMEOUT};
 use e2d_tests_stack::{Account, Machines};
 use serde_json::json;
-use std::process::Child;
+use std::process::{Child, ExitStatus};
 
 fn start(test: &str) -> Result<Account> {
     let account = Account::start_new(test, Machines::Idle)?;
@@ -63,29 +64,60 @@ fn a_failed_step_is_reported_and_leaves_nothing() -> Result<()> {
 #[test]
 fn an_interrupted_trial_leaves_nothing_and_its_cleanup_ignores_ctrl_c() -> Result<()> {
     let account = start("trial-interruption")?;
-    let log = account.path().join("trial.err");
-    let mut trial = Running(account.cli(&["trial", "--yes"]).stderr(std::fs::File::create(&log)?).spawn()?);
-    let wait_for_line = |text: &str| {
-        wait_for(TIMEOUT, text, || {
-            let printed = fs_err::read_to_string(&log)?;
-            ensure!(printed.contains(text), "{printed}");
-            Ok(())
-        })
-    };
+    let mut trial = Running::start(&account)?;
 
-    wait_for(TIMEOUT, "the controllers", || account.controllers()?.get(2).cloned().context("not launched"))?;
+    wait_for_controllers(&account)?;
     let volume = leave_a_volume(&account)?;
-    send_signal(trial.0.id(), Signal::INT)?;
-    wait_for_line("==> down")?;
-    send_signal(trial.0.id(), Signal::INT)?;
-    let status = wait_for(TIMEOUT, "the cleanup", || trial.0.try_wait()?.context("it still runs"))?;
+    trial.interrupt()?;
+    trial.wait_for_line("==> down")?;
+    trial.interrupt()?;
+    let status = trial.wait()?;
 
     assert_eq!(status.code(), Some(1));
-    wait_for_line("error: OperationInterrupted: the trial")?;
+    trial.wait_for_line("error: OperationInterrupted: the trial")?;
     assert!(report(&account)?.contains("| up | interrupted |"));
     assert!(!account.cloud.call("ec2:DescribeVolumes", &[])?.to_string().contains(&volume));
     assert_nothing_is_left(&account)?;
     finish(account)
+}
+
+#[test]
+fn the_cleanup_outlasts_expired_credentials_and_an_edit_of_the_cluster_file() -> Result<()> {
+    let account = start("trial-edited-file")?;
+    let mut trial = Running::start_and_delay_the_cleanup(&account)?;
+
+    account.edit_file(|file| file["sysenv"] = "other".into())?;
+    assert!(report(&account)?.contains("run `control-plane down --delete-backups --file "));
+
+    account.cloud.configure(|conditions| conditions.operator.expired = false);
+    trial.wait()?;
+
+    assert!(report(&account)?.contains("| down --delete-backups | passed |"));
+    assert_nothing_is_left(&account)?;
+    finish(account)
+}
+
+#[test]
+fn the_cleanup_keeps_a_cluster_that_another_command_has_deployed() -> Result<()> {
+    let account = start("trial-rival")?;
+    let mut trial = Running::start_and_delay_the_cleanup(&account)?;
+
+    send_signal(trial.process.id(), Signal::STOP)?;
+    account.cloud.configure(|conditions| conditions.operator.expired = false);
+    account.succeed(&["up", "--yes", "--no-wait"])?;
+    let deployed = statuses(&account)?;
+
+    send_signal(trial.process.id(), Signal::CONT)?;
+    trial.wait()?;
+
+    trial.wait_for_line("error: TrialRefused: another command has created this cluster")?;
+    assert!(report(&account)?.contains("| down --delete-backups | refused |"));
+    assert_eq!(statuses(&account)?, deployed);
+    finish(account)
+}
+
+fn wait_for_controllers(account: &Account) -> Result<()> {
+    wait_for(TIMEOUT, "the controllers", || account.controllers()?.get(2).map(drop).context("not launched"))
 }
 
 /// Creates a volume with the tags of the EBS driver, as a killed `verify` would leave one.
@@ -117,10 +149,48 @@ fn a_trial_asks_first_and_refuses_a_cluster_that_has_secrets() -> Result<()> {
     finish(account)
 }
 
-struct Running(Child);
+struct Running {
+    process: Child,
+    log: Utf8PathBuf,
+}
+
+impl Running {
+    fn start(account: &Account) -> Result<Self> {
+        let log = account.path().join("trial.err");
+        let process = account.cli(&["trial", "--yes"]).stderr(std::fs::File::create(&log)?).spawn()?;
+        Ok(Self { process, log })
+    }
+
+    /// Returns once the cleanup waits, because the credentials have expired during `up`.
+    fn start_and_delay_the_cleanup(account: &Account) -> Result<Self> {
+        let trial = Self::start(account)?;
+        wait_for_controllers(account)?;
+
+        account.cloud.configure(|conditions| conditions.operator.expired = true);
+        trial.interrupt()?;
+        trial.wait_for_line("waiting for access to the account")?;
+        Ok(trial)
+    }
+
+    fn interrupt(&self) -> Result<()> {
+        send_signal(self.process.id(), Signal::INT)
+    }
+
+    fn wait_for_line(&self, text: &str) -> Result<()> {
+        wait_for(TIMEOUT, text, || {
+            let printed = fs_err::read_to_string(&self.log)?;
+            ensure!(printed.contains(text), "{printed}");
+            Ok(())
+        })
+    }
+
+    fn wait(&mut self) -> Result<ExitStatus> {
+        wait_for(TIMEOUT, "the cleanup", || self.process.try_wait()?.context("it still runs"))
+    }
+}
 
 impl Drop for Running {
     fn drop(&mut self) {
-        let _ = self.0.kill().and_then(|()| self.0.wait());
+        let _ = self.process.kill().and_then(|()| self.process.wait());
     }
 }
