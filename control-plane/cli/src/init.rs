@@ -44,8 +44,9 @@ pub struct InitArgs {
     /// Name of the cluster and its environment
     #[arg(long, value_name = "NAME", default_value = "dev", alias = "name")]
     cluster: String,
-    /// AWS region
-    #[arg(long, env = "AWS_REGION", hide_env_values = true, default_value = "us-east-1")]
+    /// AWS region [default: that of AWS_DEFAULT_REGION, or us-east-1]
+    #[expect(clippy::doc_markdown, reason = "backticks would appear in the help")]
+    #[arg(long, env = "AWS_REGION", hide_env_values = true, default_value_t = default_region(), hide_default_value = true)]
     region: String,
     /// Address or network that may reach the API and the load balancer, such as this machine's public address; repeatable
     #[arg(long, value_name = "CIDR", value_delimiter = ',', value_parser = network)]
@@ -56,6 +57,12 @@ pub struct InitArgs {
     /// CIDR for Service cluster IPs, outside the VPC
     #[arg(long, value_name = "CIDR", default_value = "10.96.0.0/16")]
     service_cidr: IpNet,
+}
+
+/// The AWS CLI reads this variable too, after `AWS_REGION`.
+fn default_region() -> String {
+    let variable = std::env::var("AWS_DEFAULT_REGION").ok().filter(|region| !region.is_empty());
+    variable.unwrap_or_else(|| "us-east-1".into())
 }
 
 impl InitArgs {

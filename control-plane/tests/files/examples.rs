@@ -86,6 +86,23 @@ fn the_offline_plan_describes_the_file_from_init() {
 }
 
 #[test]
+fn init_takes_the_region_in_the_order_of_the_aws_cli() {
+    for (command, region) in [
+        ("control-plane init", "us-east-1"),
+        ("AWS_DEFAULT_REGION= control-plane init", "us-east-1"),
+        ("AWS_DEFAULT_REGION=eu-west-1 control-plane init", "eu-west-1"),
+        ("AWS_DEFAULT_REGION=eu-west-1 AWS_REGION=eu-west-2 control-plane init", "eu-west-2"),
+        ("AWS_REGION=eu-west-2 control-plane init --region eu-west-3", "eu-west-3"),
+    ] {
+        let workspace = Workspace::new();
+        let note = workspace.check(command, 0).stderr;
+
+        assert!(workspace.read("clusters.yaml").contains(&format!("region: \"{region}\"")), "{command}");
+        assert!(note.contains(&format!("for {region},")), "{command}: {note}");
+    }
+}
+
+#[test]
 fn the_version_includes_the_commit() {
     let workspace = Workspace::new();
     let json: Value = serde_json::from_str(&workspace.run("version --output json", 0).stdout).unwrap();
