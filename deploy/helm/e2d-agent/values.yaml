@@ -37,9 +37,9 @@ extraEnv: []
 
 # The defaults are kubeadm's. ../values has those of k3s, RKE2 and Talos.
 etcd:
-  # List all members, separated by commas, so that the agent notices one that has split from the others.
+  # Name all members, as a list or separated by commas, so that the agent notices one that has split from the others.
   endpoints: https://127.0.0.1:2379
-  # Files on the node.
+  # Files on the node. They are not mounted if every endpoint begins with http://.
   cacert: /etc/kubernetes/pki/etcd/ca.crt
   cert: /etc/kubernetes/pki/etcd/healthcheck-client.crt
   key: /etc/kubernetes/pki/etcd/healthcheck-client.key

@@ -112,3 +112,8 @@ envFrom:
   - secretRef: {name: {{ toJson . }}}
 {{- end }}
 {{- end }}
+
+{{- /* etcd.endpoints is a list, or one string with commas. */}}
+{{- define "e2d-agent.endpoints" -}}
+{{ kindIs "slice" .etcd.endpoints | ternary .etcd.endpoints (list .etcd.endpoints) | join "," }}
+{{- end }}

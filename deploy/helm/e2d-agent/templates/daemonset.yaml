@@ -15,7 +15,18 @@
   {{- $dataDir = printf "%s/data" (clean $dataDir) }}
 {{- end }}
 
-{{- $hostFiles := pick .Values.etcd "cacert" "cert" "key" }}
+{{- /* The value may be the key itself, so the error omits it. A schema's error would not. */}}
+{{- range $name, $value := dict "keySecret" .Values.keySecret "envSecret" .Values.envSecret "etcd.tlsSecret" .Values.etcd.tlsSecret }}
+  {{- if and $value (not (regexMatch "^[a-z0-9][-.a-z0-9]*$" $value)) }}
+    {{- fail (printf "%s is the name of a Secret, not its content; create one with: kubectl create secret generic NAME --from-file=ENTRY=FILE" $name) }}
+  {{- end }}
+{{- end }}
+
+{{- /* A node of an etcd without TLS may lack kubeadm's files, and then could not start the Pod. */}}
+{{- $endpoints := include "e2d-agent.endpoints" .Values }}
+{{- $mayBeOverridden := or (hasKey (.Values.env | default dict) "E2D_ENDPOINTS") .Values.extraEnv }}
+{{- $isPlain := and (regexMatch "^(http://[^,]+,? *)+$" $endpoints) (not $mayBeOverridden) }}
+{{- $hostFiles := $isPlain | ternary (dict) (pick .Values.etcd "cacert" "cert" "key") }}
 {{- $tls := $hostFiles }}
 {{- if .Values.etcd.tlsSecret }}
   {{- $hostFiles = dict }}
@@ -24,24 +35,17 @@
 
 {{- $env := dict
   "E2D_SNAPSHOT_URL" (required "the agent needs a backup store; add: --set snapshotUrl=s3://BUCKET/PREFIX/" .Values.snapshotUrl)
-  "E2D_ENDPOINTS" .Values.etcd.endpoints
-  "E2D_CACERT" $tls.cacert
-  "E2D_CERT" $tls.cert
-  "E2D_KEY" $tls.key
+  "E2D_ENDPOINTS" $endpoints
   "E2D_DATA_DIR" $dataDir
   "E2D_ALLOW_WRITES" (or .Values.allowWrites $undo.enabled | default false | toString)
   "E2D_PROBE_ADDR" (printf "127.0.0.1:%d" (int .Values.probePort))
 }}
+{{- range $name, $path := $tls }}
+  {{- $env = set $env (printf "E2D_%s" (upper $name)) $path }}
+{{- end }}
 {{- $isOverridden := hasKey (.Values.env | default dict) "E2D_SNAPSHOT_URL" }}
 {{- if not (or (contains "://" .Values.snapshotUrl) $isOverridden .Values.extraEnv) }}
   {{- fail "snapshotUrl must be s3://BUCKET/PREFIX/, az://CONTAINER/PREFIX/, gs://BUCKET/PREFIX/ or file:///DIRECTORY/" }}
-{{- end }}
-{{- $isMounted := false }}
-{{- range append (.Values.extraVolumeMounts | default list) (dict "mountPath" .Values.dataDir) }}
-  {{- $isMounted = or $isMounted (hasPrefix (printf "file://%s/" (clean .mountPath | trimSuffix "/")) (printf "%s/" $.Values.snapshotUrl)) }}
-{{- end }}
-{{- if and (hasPrefix "file:" .Values.snapshotUrl) (not (or $isMounted $isOverridden .Values.extraEnv)) }}
-  {{- fail "a file:// store must be on a volume that all agents share; add it to extraVolumes and extraVolumeMounts" }}
 {{- end }}
 {{- if .Values.keySecret }}
   {{- $env = set $env "E2D_SNAPSHOT_KEY_FILE" "/etc/e2d/backup.key" }}

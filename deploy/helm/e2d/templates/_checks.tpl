@@ -1,7 +1,13 @@
 {{- /* Fails if values contradict each other, which the schema cannot explain. */}}
 {{- define "e2d.checkValues" }}
-  {{- if hasKey . "replicaCount" }}
-    {{- fail "this chart calls replicaCount `replicas`; docs/runbooks/bitnami.md translates the other values of Bitnami's chart" }}
+  {{- $guide := "docs/runbooks/bitnami.md translates the other values of Bitnami's chart" }}
+  {{- range $theirs, $ours := dict "replicaCount" "replicas" "serviceAccount" "serviceAccountName" "storageClass" "persistence.storageClassName" }}
+    {{- if hasKey $ $theirs }}
+      {{- fail (printf "this chart calls %s `%s`; %s" $theirs $ours $guide) }}
+    {{- end }}
+  {{- end }}
+  {{- if hasKey .auth "rbac" }}
+    {{- fail (printf "in place of auth.rbac, auth.secret names a Secret with root's password; %s" $guide) }}
   {{- end }}
   {{- if kindIs "map" .image }}
     {{- fail "image is one string; use: --set image=REPOSITORY:TAG" }}
@@ -11,6 +17,13 @@
   {{- end }}
   {{- if not (regexMatch "^[0-9.]+[MGT]i?$" .persistence.size) }}
     {{- fail "persistence.size must be a Kubernetes quantity, such as 8Gi" }}
+  {{- end }}
+
+  {{- /* The value may be the key or the password itself, so the error omits it. A schema's error would not. */}}
+  {{- range $name, $value := dict "keySecret" .keySecret "envSecret" .envSecret "gossipSecret" .gossipSecret "auth.secret" .auth.secret "tls.secret" .tls.secret }}
+    {{- if and $value (not (regexMatch "^[a-z0-9][-.a-z0-9]*$" $value)) }}
+      {{- fail (printf "%s is the name of a Secret, not its content; create one with: kubectl create secret generic NAME --from-file=ENTRY=FILE" $name) }}
+    {{- end }}
   {{- end }}
 
   {{- if not .snapshotUrl }}

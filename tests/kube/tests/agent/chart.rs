@@ -228,11 +228,63 @@ fn undo_takes_its_image_from_the_agents_registry_and_version() -> Result<()> {
     Ok(())
 }
 
+/// Released charts render all of these values, which can be right, so none is an error.
+#[test]
+fn the_notes_warn_only_about_values_that_are_probably_wrong() -> Result<()> {
+    let file_store = "--set=snapshotUrl=file:///mnt/backups/";
+    let mount = r#"--set-json=extraVolumeMounts=[{"name": "backups", "mountPath": "/mnt"}]"#;
+    let service = "--set=etcd.endpoints=http://etcd:2379";
+
+    let cases: [(&[&str], Option<&str>); 10] = [
+        (&[], None),
+        (&[file_store], Some("on none of the Pods' volumes")),
+        (&[file_store, mount], None),
+        (&["--set=image=localhost/e2d:1"], Some("no registry serves")),
+        (&["--set=env.AWS_SECRET_ACCESS_KEY=abc"], Some("in plain text")),
+        (&["--set=env.AWS_REGION=eu-west-1"], None),
+        (&[service], Some("dnsPolicy=ClusterFirstWithHostNet")),
+        (&["--set=etcd.endpoints=https://etcd.shop.svc.cluster.local:2379"], Some("dnsPolicy=")),
+        (&[service, "--set=dnsPolicy=ClusterFirstWithHostNet"], None),
+        (&["--set=etcd.endpoints={https://localhost:2379,https://etcd.example.com:2379}"], None),
+    ];
+    for (values, expected) in cases {
+        let install = ["install", "agent", "--dry-run=client", STORE, "--set=image=example.com/e2d:1"];
+        let notes = helm(&[&install[..], values].concat())?;
+
+        let warnings: Vec<&str> = notes.lines().filter(|line| line.starts_with("WARNING")).collect();
+        assert_eq!(warnings.len(), usize::from(expected.is_some()), "{values:?}: {warnings:?}");
+        assert!(expected.is_none_or(|text| warnings[0].contains(text)), "{values:?}: {warnings:?}");
+    }
+    Ok(())
+}
+
+#[test]
+fn only_an_etcd_without_tls_needs_no_files_of_the_node() -> Result<()> {
+    for (endpoints, variable, needs_files) in [
+        (json!(["http://a:2379", "http://b:2379"]), "http://a:2379,http://b:2379", false),
+        (json!("http://a:2379,https://b:2379"), "http://a:2379,https://b:2379", true),
+        (json!("a:2379"), "a:2379", true),
+    ] {
+        let manifest = render(&json!({"etcd": {"endpoints": endpoints}}))?;
+
+        assert!(manifest.contains(&format!("value: \"{variable}\"")), "{manifest}");
+        assert_eq!(manifest.contains("/etc/kubernetes/pki"), needs_files, "{manifest}");
+    }
+    Ok(())
+}
+
+#[test]
+fn a_key_in_place_of_its_secrets_name_is_refused_and_not_printed() {
+    let error = format!("{:#}", render(&json!({"keySecret": "hunter2+RWeJ="})).unwrap_err());
+
+    assert!(error.contains("keySecret is the name of a Secret"), "{error}");
+    assert!(!error.contains("hunter2"), "{error}");
+}
+
 #[test]
 fn missing_misspelt_and_mistyped_values_are_refused_by_name() -> Result<()> {
-    let cases: [(&[&str], &str); 9] = [
+    let cases: [(&[&str], &str); 8] = [
         (&["template"], "snapshotUrl"),
-        (&["template", "--set=snapshotUrl=file:///var/backups/etcd/"], "extraVolumeMounts"),
         (&["template", "--set=snapshotUrl=bucket"], "snapshotUrl must be"),
         (&["template", STORE, "--set=allowWrite=true"], "allowWrite"),
         (&["template", STORE, "--set=env.E2D_ACCEPT_CLUSTER_ID=1234"], "E2D_ACCEPT_CLUSTER_ID"),
