@@ -103,6 +103,7 @@ fn a_replaced_ca_is_bridged_until_all_members_have_restarted() -> Result<()> {
     renew_member(&cluster, 3, &["new"])?;
     renew_client(&cluster)?;
     wait_until_done(&mut cluster, &members)?;
+    wait_for_advice(&cluster, 1, "the change of CA has finished")?;
 
     ensure_only_new_clients_connect(&cluster)?;
     for n in cluster.all() {

@@ -11,6 +11,7 @@ use std::time::Duration;
 const STALL_AFTER: Duration = Duration::from_mins(5);
 /// How long the status tells clients about a removed CA after etcd has dropped it.
 const CLIENT_ADVICE_TTL: Duration = Duration::from_hours(1);
+const FINISHED: &str = "the change of CA has finished on this node; the reminder for its clients ends within an hour";
 
 #[derive(Default)]
 pub(super) struct CaChange {
@@ -23,7 +24,13 @@ pub(super) struct CaChange {
 impl CaChange {
     pub(super) fn advice(&self) -> impl Iterator<Item = String> {
         let client_advice = self.client_advice.iter().map(|(advice, _)| advice.clone());
-        self.pending.iter().map(ToString::to_string).chain(client_advice)
+
+        // `pending` is also empty while etcd restarts, and `since` is not.
+        let state = match &self.pending {
+            Some(pending) => Some(pending.to_string()),
+            None => (self.since.is_none() && self.client_advice.is_some()).then(|| FINISHED.to_owned()),
+        };
+        state.into_iter().chain(client_advice)
     }
 }
 
