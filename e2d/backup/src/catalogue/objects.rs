@@ -13,6 +13,7 @@ use std::error::Error;
 
 const KEY_MISSING: &str = "data key is missing from the backup store";
 const KEY_MALFORMED: &str = "cannot parse the data key";
+const UNENCRYPTED: &str = "snapshot is not encrypted, but encryption is required";
 const DATA_MISSING: &str = "data object is missing";
 const SIZE_MISMATCH: &str = "snapshot size mismatch";
 
@@ -28,6 +29,12 @@ impl UnreadableSnapshot {
     #[must_use]
     pub fn has_lost_its_key(&self) -> bool {
         [KEY_MISSING, KEY_MALFORMED].contains(&self.reason.as_str())
+    }
+
+    /// Returns whether the snapshot is rejected only because it is not encrypted, and the reader has a master key.
+    #[must_use]
+    pub fn is_unencrypted(&self) -> bool {
+        self.reason == UNENCRYPTED
     }
 }
 
@@ -220,7 +227,7 @@ impl Objects {
     /// because anyone with access to the store could have written it.
     fn encryption_problem(&self, keys: &Keys, snapshot: &StoredSnapshot) -> Option<String> {
         let Some(encryption) = &snapshot.manifest.encryption else {
-            return keys.encrypts().then(|| "snapshot is not encrypted, but encryption is required".to_owned());
+            return keys.encrypts().then(|| UNENCRYPTED.to_owned());
         };
         if !encryption.is_supported() {
             return Some(format!("unsupported encryption scheme {}", encryption.scheme));

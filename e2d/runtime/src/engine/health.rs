@@ -23,6 +23,8 @@ pub(crate) struct BackupHealth {
     pub(crate) emptied_advice: Vec<String>,
     /// Describes an import that the cluster did not start from.
     pub(crate) unused_import: Option<String>,
+    /// Names the stores below this one, which the operator may have meant.
+    pub(crate) stores_below: Option<String>,
 }
 
 impl BackupHealth {
@@ -32,6 +34,7 @@ impl BackupHealth {
             tracing::warn!(reason = %Code::ImportUnused, detail, "ignoring an imported snapshot");
         }
         self.unused_import.clone_from(&poll.unused_import);
+        self.stores_below.clone_from(&poll.stores_below);
 
         let advice = poll.emptied_advice.clone().unwrap_or_default();
         if !advice.is_empty() && advice != self.emptied_advice {
@@ -46,7 +49,8 @@ impl BackupHealth {
             Ok(found) => {
                 world.observe_audit(&duty, at, found.revision);
                 world.observe_proof(proof, found.has_other_history, at);
-                *self = Self { damage: found.damage, unused_import: self.unused_import.take(), ..Self::default() };
+                let Self { unused_import, stores_below, .. } = std::mem::take(self);
+                *self = Self { damage: found.damage, unused_import, stores_below, ..Self::default() };
             }
             Err(error) => {
                 self.failures += 1;

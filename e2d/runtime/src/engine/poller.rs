@@ -78,6 +78,8 @@ pub(crate) struct StorePoll {
     pub(crate) emptied_advice: Option<Vec<String>>,
     /// Describes an import that the cluster did not start from.
     pub(crate) unused_import: Option<String>,
+    /// Names the stores below this one, if this process has found it empty.
+    pub(crate) stores_below: Option<String>,
 }
 
 /// What a node that may restore or bootstrap a cluster also needs from the polls.
@@ -205,15 +207,17 @@ struct Warnings {
     has_too_many: bool,
     had_lineage: bool,
     has_searched_below: bool,
+    stores_below: Option<String>,
 }
 
 impl Warnings {
     /// Warns once if an empty store contains others, one of which the operator may have meant.
     async fn log_stores_below(&mut self, store: &dyn Store) {
         if !std::mem::replace(&mut self.has_searched_below, true)
-            && let Some(advice) = misuse::stores_below(store).await
+            && let Some(advice) = misuse::stores_passed_over(store).await
         {
             tracing::warn!(reason = %StatusCode::ConfigWarning, advice, "the backup store contains other stores");
+            self.stores_below = Some(advice);
         }
     }
 
@@ -372,6 +376,7 @@ async fn poll_once(poller: &mut Poller, ttl: Duration) -> Result<StorePoll, Stor
         replica_in_use: replica_in_use.clone(),
         emptied_advice: emptied.map(|emptied| poller.emptied.advice(emptied, &url)),
         unused_import,
+        stores_below: poller.warnings.stores_below.clone(),
     })
 }
 

@@ -32,8 +32,23 @@ pub(crate) async fn refuse_inner_directory(store: &dyn Store) -> Result<(), Stor
 
 /// Describes the backup stores below this one, which its operator may have meant if it has no backups itself.
 ///
-/// A cluster may keep its backups beside those of others, so this is no error. It reads one page of keys.
+/// A cluster may keep its backups beside those of others, so this is no error.
 pub async fn stores_below(store: &dyn Store) -> Option<String> {
+    let (url, below) = (store.describe(), urls_below(store).await?);
+    Some(format!("{url} has no backups, but there are some in {below}; set --snapshot-url to use those"))
+}
+
+/// Like [`stores_below`], for a node that goes on to write its own backups into the store.
+pub(crate) async fn stores_passed_over(store: &dyn Store) -> Option<String> {
+    let (url, below) = (store.describe(), urls_below(store).await?);
+    Some(format!(
+        "{url} had no backups when this node started, but there are some in {below}; if the cluster should have their \
+         data, stop it, set --snapshot-url to that store, and start it with new data directories"
+    ))
+}
+
+/// Reads one page of keys.
+async fn urls_below(store: &dyn Store) -> Option<String> {
     let page = store.list(&Prefix::default(), None, MAX_KEYS_BELOW).await.ok()?;
 
     let directory_of_store = |key: &Key| {
@@ -43,10 +58,7 @@ pub async fn stores_below(store: &dyn Store) -> Option<String> {
     };
     let urls: BTreeSet<String> = page.entries.iter().filter_map(|entry| directory_of_store(&entry.key)).collect();
 
-    let urls = Vec::from_iter(urls).join(" and ");
-    (!urls.is_empty()).then(|| {
-        format!("{} has no backups, but there are some in {urls}; set --snapshot-url to use those", store.describe())
-    })
+    (!urls.is_empty()).then(|| Vec::from_iter(urls).join(" and "))
 }
 
 /// Describes an import that the store's cluster did not start from, because that cluster already had data.

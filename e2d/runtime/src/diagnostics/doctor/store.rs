@@ -6,9 +6,10 @@ use crate::config::{SiteConfig, StoreAccess};
 use crate::store::{self, misuse};
 use camino::Utf8Path;
 use e2d_aws::S3Store;
-use e2d_backup::catalogue::{self, Contents};
+use e2d_backup::catalogue::{self, Contents, UnreadableSnapshot};
 use e2d_backup::keys::{Keys, MasterKey as _, Secret};
 use e2d_backup::lineage;
+use e2d_backup::snapshot::SnapshotName;
 use e2d_backup::store::{RuleMode, Store, StoreError};
 use e2d_cloud::{CloudStore, CloudUrl};
 use e2d_core::state::lineage::Lineage;
@@ -26,6 +27,8 @@ const OWN_CHECK: &str = "make sure that no rule deletes or archives the backups"
 const CONNECTIVITY_FIX: &str = "check --snapshot-url, the credentials and the network path to the store";
 const KEY_FIX: &str = "check --snapshot-key-file, --snapshot-passphrase-file and --snapshot-kms-key; if you have \
     changed them, restart the daemon, because a reload keeps its old keys";
+const UNENCRYPTED_FIX: &str = "a node with a master key neither restores nor prunes them; once you no longer need them, \
+    delete their objects, which `e2d snapshot list` shows as unreadable";
 
 /// Adds the backup store checks of `e2d doctor`: the master keys load, the store is accessible and is not a replica,
 /// and its snapshots can be opened. Of the snapshot problems, only the most severe is reported.
@@ -52,17 +55,34 @@ pub(super) async fn run(checks: &mut Checks, site: &SiteConfig, lifecycle: Optio
     };
 
     expectations(checks, site, &*store, &contents).await;
+    snapshots(checks, &*store, &contents);
+}
+
+fn snapshots(checks: &mut Checks, store: &dyn Store, contents: &Contents) {
+    let (unencrypted, unreadable): (Vec<_>, Vec<_>) =
+        contents.unreadable.iter().partition(|snapshot| predates_encryption(snapshot, contents));
 
     // A snapshot that has lost its data key is damaged. Any other unreadable one suggests a wrong master key.
-    if let Some(unreadable) = contents.unreadable.iter().rfind(|snapshot| !snapshot.has_lost_its_key()) {
+    if let Some(unreadable) = unreadable.iter().rfind(|snapshot| !snapshot.has_lost_its_key()) {
         checks.fail("snapshots", format!("cannot open {}: {}", unreadable.name, unreadable.reason), KEY_FIX);
-    } else if let Some(keyless) = contents.unreadable.last() {
+    } else if let Some(keyless) = unreadable.last() {
         checks.warn("snapshots", format!("{} is damaged: {}", keyless.name, keyless.reason), "run `e2d snapshot save`");
     } else if let Some(damaged) = contents.damaged.last() {
         checks.warn("snapshots", format!("{} is damaged: {}", damaged.name, damaged.reason), "run `e2d snapshot save`");
+    } else if let Some(last) = unencrypted.last() {
+        let detail = format!("snapshots that are not encrypted: {}, up to {}", unencrypted.len(), last.name);
+        checks.warn("snapshots", detail, UNENCRYPTED_FIX);
     } else {
         checks.ok("snapshots", format!("{} in {}", contents.archives.len(), store.describe()));
     }
+}
+
+/// Returns whether a snapshot is not encrypted, and a verified one that is encrypted has superseded it.
+fn predates_encryption(snapshot: &UnreadableSnapshot, contents: &Contents) -> bool {
+    let position = |name: SnapshotName| (name.epoch, name.revision);
+    let mut verified = contents.archives.iter().filter(|listed| listed.verified.is_some());
+
+    snapshot.is_unencrypted() && verified.any(|listed| position(listed.archive.name()) >= position(snapshot.name))
 }
 
 /// Reports a store that was emptied, is a part of another one, or has an import that no cluster will use.

@@ -202,6 +202,7 @@ impl Reconciler {
             advice.extend(self.backups.emptied_advice.clone());
         }
         advice.extend(self.backups.unused_import.clone());
+        advice.extend(self.backups.stores_below.clone());
 
         let lacks_backups = blocked.iter().any(|Blocked { wait, .. }| {
             matches!(
