@@ -62,7 +62,7 @@ pub struct RestoreOptions {
     #[arg(value_name = "SNAPSHOT", group = "point", value_parser = snapshot)]
     snapshot: Option<Selector>,
     /// Restore to this point in time, such as '5 minutes ago' or 2026-11-22T03:00:00Z (RFC 3339)
-    #[arg(long, value_name = "TIME", group = "point")]
+    #[arg(long, value_name = "TIME", allow_hyphen_values = true, group = "point")]
     at: Option<String>,
     /// Restore to this etcd revision
     #[arg(long, value_name = "NUMBER", group = "point", value_parser = clap::value_parser!(i64).range(1..))]

@@ -52,7 +52,7 @@ pub struct HistoryArgs {
     #[arg(skip)]
     filter: Filter,
     /// Show the changes after this time, such as 1h or 2026-11-22T03:00:00Z [default: as far back as the backups have no gap]
-    #[arg(long, value_name = "TIME")]
+    #[arg(long, value_name = "TIME", allow_hyphen_values = true)]
     since: Option<String>,
     /// Show the changes after this etcd revision
     #[arg(long, value_name = "NUMBER", conflicts_with = "since", value_parser = clap::value_parser!(i64).range(1..))]

@@ -69,9 +69,20 @@ pub(super) fn run(
         print(&match (wait_args.output, reply.ordered) {
             (Format::Json, _) => json(&reply)?,
             (Format::Table, true) => format!("requested: {what}\nNext: {}\n", site.append_to("e2d status --watch")),
-            (Format::Table, false) => format!("would {what}\ndry run: nothing was changed; add --yes to proceed\n"),
+            (Format::Table, false) => {
+                format!("would {what}\n{}dry run: nothing was changed; add --yes to proceed\n", effect_on_clients(kind))
+            }
         })
     })
+}
+
+/// Returns a line for the preview of a request that stops etcd.
+fn effect_on_clients(kind: Will) -> &'static str {
+    match kind {
+        Will::Pause => "etcd would stop on every member, and serve no client until `e2d resume`\n",
+        Will::Recover => "etcd would stop on every member, and serve again once the new cluster has formed\n",
+        _ => "",
+    }
 }
 
 /// Submits a request. The daemon replies once it is in the backup store.

@@ -19,13 +19,13 @@ pub(super) const HABITS: &[Habit] = &[
     ),
     Habit::new(
         &["snapshot restore"],
-        "use `e2d restore --into DIR` or `e2d restore --cluster`; for a snapshot file, use `e2d snapshot import FILE`",
+        "use `e2d restore --into DIR` or `e2d restore --cluster`; for a snapshot file, `etcdutl snapshot restore FILE --data-dir DIR`",
     ),
     Habit::new(
         &["snapshot status"],
         "use `e2d snapshot show` or `e2d snapshot verify`; for a file, `etcdutl snapshot status FILE`",
     ),
-    Habit::new(&["snapshot delete", "snapshot rm"], "`e2d snapshot prune` deletes the expired backups"),
+    Habit::new(&["snapshot delete", "snapshot rm"], "no command deletes a single snapshot; --snapshot-keep decides which ones expire, and e2d then deletes them"),
     Habit::new(&["endpoint", "health", "alarm", "check"], "use `e2d status` or `e2d doctor`"),
     Habit::new(&["member"], "use `e2d members`"),
     Habit::new(
@@ -67,8 +67,20 @@ pub(super) const HABITS: &[Habit] = &[
     Habit::new(&["--auto-compaction-retention", "--auto-compaction-mode"], "use `--etcd-compaction`")
         .only_with("etcd-compaction"),
     Habit::new(
+        &[
+            "--election-timeout",
+            "--heartbeat-interval",
+            "--max-request-bytes",
+            "--max-txn-ops",
+            "--quota-backend-bytes",
+            "--snapshot-count",
+        ],
+        "pass etcd's own flags as `--etcd-arg --FLAG=VALUE`",
+    )
+    .only_with("etcd-arg"),
+    Habit::new(
         &["--insecure-skip-tls-verify"],
-        "the agent always verifies etcd's certificate; pass its CA as `--cacert`",
+        "the agent always verifies etcd's certificate; pass its CA as `--cacert`, and use one of its names in `--endpoints`",
     )
     .only_with("cacert"),
     Habit::new(

@@ -39,7 +39,7 @@ pub struct RestoreArgs {
     #[arg(long, value_name = "NUMBER", group = "source", value_parser = revision)]
     pub revision: Option<Revision>,
     /// Restore to this point in time, such as '5 minutes ago' or 2026-11-22T03:00:00Z (RFC 3339)
-    #[arg(long, value_name = "TIME", group = "source", value_parser = point_in_time)]
+    #[arg(long, value_name = "TIME", allow_hyphen_values = true, group = "source", value_parser = point_in_time)]
     pub at: Option<Timestamp>,
     #[command(flatten)]
     pub target: RestoreTarget,

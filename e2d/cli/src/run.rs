@@ -60,7 +60,8 @@ pub(super) fn flag(key: &Decl, spelling: &'static str) -> Arg {
     if key.is_switch() {
         arg = arg.num_args(0..=1).require_equals(true).default_missing_value("true").value_name("BOOL");
     } else {
-        arg = arg.value_name(key.value_name);
+        let may_begin_with_dash = key.value_name == "TIME" || key.name == keys::ETCD_ARG.decl.name;
+        arg = arg.value_name(key.value_name).allow_hyphen_values(may_begin_with_dash);
     }
     if let Some(short) = key.short.filter(|_| spelling == key.name) {
         arg = arg.short(short);

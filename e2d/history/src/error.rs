@@ -62,7 +62,9 @@ impl From<HistoryError> for Failure {
         };
 
         let hint = match &error {
-            HistoryError::NoSnapshot { cause: Some(_), .. } => KEY_HINT.into(),
+            HistoryError::NoSnapshot { cause: Some(_), .. } => {
+                format!("{KEY_HINT}; if you did, it is the wrong key (docs/runbooks/wrong-key.md)")
+            }
             HistoryError::NoSnapshot { .. } => {
                 "check `e2d status` and `e2d snapshot list`; if the backups were deleted \
                 from a versioned bucket, run `e2d snapshot versions`"

@@ -21,10 +21,10 @@ pub(super) struct DiffArgs {
     #[arg(default_value = "", hide_default_value = true)]
     prefix: OsString,
     /// Earlier point in time
-    #[arg(long, value_name = "TIME", required_unless_present = "revision")]
+    #[arg(long, value_name = "TIME", allow_hyphen_values = true, required_unless_present = "revision")]
     pub(super) from: Option<Time>,
     /// Later point in time [default: the latest backup]
-    #[arg(long, value_name = "TIME")]
+    #[arg(long, value_name = "TIME", allow_hyphen_values = true)]
     to: Option<Time>,
     #[command(flatten)]
     pub(super) revision: RevisionFlag,

@@ -27,7 +27,7 @@ pub(super) struct LogArgs {
     #[arg(long)]
     prefix: bool,
     /// Show the changes after this time [default: as far back as the backups have no gap]
-    #[arg(long, value_name = "TIME")]
+    #[arg(long, value_name = "TIME", allow_hyphen_values = true)]
     pub(super) since: Option<Time>,
     #[command(flatten)]
     pub(super) revision: RevisionFlag,

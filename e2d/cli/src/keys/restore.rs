@@ -50,7 +50,7 @@ pub(super) struct RestoreArgs {
     #[arg(long)]
     prefix: bool,
     /// Point in time to restore, such as '10m ago' or 2026-11-22T03:00:00Z
-    #[arg(long, value_name = "TIME", required_unless_present = "revision")]
+    #[arg(long, value_name = "TIME", allow_hyphen_values = true, required_unless_present = "revision")]
     pub(super) at: Option<Time>,
     #[command(flatten)]
     pub(super) revision: RevisionFlag,

@@ -93,7 +93,7 @@ impl RevisionFlag {
 #[derive(Debug, Args)]
 pub(super) struct At {
     /// Point in time, such as '10m ago' or 2026-11-22T03:00:00Z [default: the latest backup]
-    #[arg(long, value_name = "TIME")]
+    #[arg(long, value_name = "TIME", allow_hyphen_values = true)]
     at: Option<Time>,
     #[command(flatten)]
     revision: RevisionFlag,

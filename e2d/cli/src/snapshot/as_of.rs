@@ -18,7 +18,7 @@ use std::sync::Arc;
 #[derive(Clone, Copy, Debug, Default, Args)]
 pub struct AsOfFlag {
     /// Read a versioned bucket as it was at this time, before its objects were deleted or overwritten
-    #[arg(long, value_name = "TIME", global = true, value_parser = parse)]
+    #[arg(long, value_name = "TIME", allow_hyphen_values = true, global = true, value_parser = parse)]
     pub(crate) as_of: Option<Timestamp>,
 }
 

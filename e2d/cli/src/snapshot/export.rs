@@ -53,7 +53,7 @@ pub(super) struct ExportPoint {
     #[arg(long, value_name = "NUMBER", value_parser = restore::revision)]
     revision: Option<Revision>,
     /// Export this point in time, such as '5 minutes ago' or 2026-11-22T03:00:00Z (RFC 3339)
-    #[arg(long, value_name = "TIME", value_parser = restore::point_in_time)]
+    #[arg(long, value_name = "TIME", allow_hyphen_values = true, value_parser = restore::point_in_time)]
     at: Option<Timestamp>,
 }
 

@@ -65,7 +65,7 @@ fn members_are_selected_by_name_and_dry_runs_change_nothing() -> Result<()> {
     cluster.assert_fails(leader, 2, &["why", "nobody"], &["no member is named"])?;
     cluster.assert_fails(leader, 1, &["members", "remove", name, "-y"], &["MemberAlive: ", id])?;
     cluster.assert_fails(leader, 2, &["defrag", "nobody"], &["no member is named"])?;
-    cluster.assert_prints(leader, &["pause", "--dry-run"], &["nothing was changed"])?;
+    cluster.assert_prints(leader, &["pause", "--dry-run"], &["etcd would stop", "nothing was changed"])?;
     cluster.etcdctl(leader, &["put", "still", "serving"])?;
 
     let last = (leader + 2) % 3;

@@ -221,6 +221,10 @@ mod tests {
             ("arn:aws:s3:::backups/prod/*", S3),
             ("s3://arn:aws-cn:s3:::backups/prod", S3),
             ("s3a://backups/prod", S3),
+            (
+                "s3://backups/prod?endpoint=http://minio:9000",
+                "use s3://BUCKET/PREFIX/ without a query, and set AWS_ENDPOINT_URL and AWS_REGION",
+            ),
             ("s3:s3.amazonaws.com/backups/prod", S3),
             ("s3:backups/prod", S3),
             ("s3:http://minio:9000/backups/prod", MINIO),

@@ -7,6 +7,7 @@ use super::key::Decl;
 use super::keys;
 use e2d_terminal::stray;
 use std::ffi::{OsStr, OsString};
+use std::path::{Component, Path};
 
 /// Checks one value of a key.
 pub(super) fn setting(key: &Decl, text: &str, origin: &Origin) -> Option<Warning> {
@@ -27,6 +28,17 @@ pub(super) fn setting(key: &Decl, text: &str, origin: &Origin) -> Option<Warning
     }
 
     let is_store = key.name == keys::SNAPSHOT_URL.decl.name;
+    if is_store && let Some(directory) = text.strip_prefix("file://").filter(|directory| lacks_root(directory)) {
+        return Some(Warning {
+            message: format!(
+                "{} = {} ({origin}) is a relative path that does not exist",
+                key.name,
+                display_value(key, text)
+            ),
+            hint: format!("for an absolute path, write file:///{directory}"),
+        });
+    }
+
     let (problem, fix) = match stray::find(text) {
         Some(stray) => (stray.to_string(), stray.fix()),
         None if is_store && text.contains(['?', '#']) => {
@@ -48,6 +60,12 @@ pub(super) fn setting(key: &Decl, text: &str, origin: &Origin) -> Option<Warning
         message: format!("{} = {value} ({origin}) {problem}, which is used as part of the value", key.name),
         hint: format!("{fix}{caution}"),
     })
+}
+
+/// Returns whether a relative path does not exist, but begins with a directory that the root has, such as `var`.
+fn lacks_root(path: &str) -> bool {
+    let Some(Component::Normal(first)) = Path::new(path).components().next() else { return false };
+    Path::new("/").join(first).is_dir() && !Path::new(path).exists()
 }
 
 /// Checks a variable of a cloud, which is usually set in the same environment file. The warning omits the value, which

@@ -62,6 +62,9 @@ fn a_habit_from_another_tool_gets_our_spelling_as_its_only_tip() {
     for (line, expected) in [
         ("e2d backup", "e2d snapshot save"),
         ("e2d snapshot restore x.db", "e2d restore --into"),
+        ("e2d snapshot restore x.db --data-dir new", "etcdutl snapshot restore"),
+        ("e2d snapshot delete 4f2a91", "no command deletes a single snapshot"),
+        ("e2d run --max-request-bytes=10485760", "--etcd-arg"),
         ("e2d endpoint status", "e2d status"),
         ("e2d members add n4", "e2d resize"),
         ("e2d --endpoints=a:2379 snapshot save", "the e2d on this machine"),

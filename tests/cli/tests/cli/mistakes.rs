@@ -66,6 +66,45 @@ fn every_path_argument_of_both_binaries_refuses_a_dash_and_a_files_content() {
 }
 
 #[test]
+fn a_time_and_a_flag_for_etcd_may_begin_with_a_dash() {
+    let is_time = |argument: &Arg| argument.get_value_names().is_some_and(|names| names[0] == "TIME");
+    let mut checked = 0;
+
+    for root in roots() {
+        for (words, command) in walk(&root, &[]) {
+            for argument in
+                command.get_arguments().filter(|argument| is_time(argument) || argument.get_id() == "etcd-arg")
+            {
+                assert!(argument.is_allow_hyphen_values_set(), "{words:?} {argument:?}");
+                checked += 1;
+            }
+        }
+    }
+    assert!(checked > 15, "only {checked} arguments were found");
+}
+
+#[test]
+fn a_list_with_spaces_is_told_to_use_commas() {
+    let dir = scratch();
+    let agent = Run::new(dir.path(), ["agent", "--snapshot-url", "file://./"]);
+
+    let output = agent.env("E2D_ENDPOINTS", "http://127.0.0.1:1 http://127.0.0.1:2").output();
+
+    assert_error(&output, 78, "ConfigInvalid", "separate them with commas");
+}
+
+#[test]
+fn a_directory_url_that_lacks_its_third_slash_is_a_warning() {
+    let dir = scratch();
+    let list = || Run::new(dir.path(), ["snapshot", "list", "--snapshot-url", "file://var/backups/"]).output().stderr;
+
+    assert!(list().contains("write file:///var/backups/"), "{}", list());
+
+    std::fs::create_dir_all(dir.path().join("var/backups")).unwrap();
+    assert!(!list().contains("ConfigWarning"), "{}", list());
+}
+
+#[test]
 fn a_refused_dash_creates_no_file() {
     let dir = scratch();
     for line in [
@@ -276,4 +315,14 @@ fn doctor_fails_for_a_scratch_directory_that_it_cannot_write() {
         let check = report["checks"].as_array().unwrap().iter().find(|check| check["name"] == "scratch directory");
         assert_eq!(check.unwrap()["status"], expected, "{output:#?}");
     }
+}
+
+#[test]
+fn a_snapshot_file_of_an_etcd_without_e2d_is_left_to_etcdctl() {
+    let dir = scratch();
+
+    let output = Run::new(dir.path(), ["snapshot", "save", "backup.db"]).output();
+
+    assert_eq!(output.code, 75, "{output:#?}");
+    assert!(output.stderr.contains("use `etcdctl snapshot save`"), "{output:#?}");
 }

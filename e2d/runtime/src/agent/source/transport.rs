@@ -98,6 +98,9 @@ fn explain(config: &SourceConfig, endpoint: &Endpoint, error: &io::Error) -> Sou
                 None => "has a certificate from an unknown CA, and --cacert is not set".to_owned(),
             }
         }
+        rustls::Error::InvalidCertificate(mismatch @ CertificateError::NotValidForNameContext { .. }) => {
+            format!("failed the TLS handshake: {mismatch}; use one of those names in --endpoints")
+        }
         rustls::Error::AlertReceived(AlertDescription::NoApplicationProtocol) => {
             "does not offer HTTP/2, so it is not an etcd client URL".to_owned()
         }

@@ -4,7 +4,7 @@
 
 use crate::config::error::{ConfigError, InvalidConfigError, Origin, ValueError};
 use crate::config::file::Entry;
-use crate::config::key::{Decl, Default, Key};
+use crate::config::key::{Decl, Default, Key, Shape};
 use crate::config::raw::{RawConfig, RawValues};
 use camino::Utf8PathBuf;
 
@@ -83,7 +83,10 @@ impl<'a> Reader<'a> {
         for (text, origin) in raw {
             match (key.parse)(&text) {
                 Ok(value) => values.push((value, origin)),
-                Err(fault) => return self.fail(ConfigError::of(&key.decl, origin, &text, fault)),
+                Err(fault) => {
+                    let fault = missing_commas(key, &text).unwrap_or(fault);
+                    return self.fail(ConfigError::of(&key.decl, origin, &text, fault));
+                }
             }
         }
         Ok(values)
@@ -93,4 +96,13 @@ impl<'a> Reader<'a> {
         self.problems.push(problem);
         Err(Reported)
     }
+}
+
+/// Recognizes valid items that a shell's habit has separated by spaces.
+fn missing_commas<T>(key: &Key<T>, text: &str) -> Option<ValueError> {
+    let items: Vec<&str> = text.split_whitespace().collect();
+    let has_valid_items = items.len() > 1 && items.iter().all(|item| (key.parse)(item).is_ok());
+
+    (matches!(key.decl.shape, Shape::Commas) && has_valid_items)
+        .then(|| ValueError::with_hint("the items are separated by spaces", "separate them with commas"))
 }
