@@ -44,9 +44,9 @@ pub struct InitArgs {
     /// Name of the cluster and its environment
     #[arg(long, value_name = "NAME", default_value = "dev", alias = "name")]
     cluster: String,
-    /// AWS region [default: that of AWS_DEFAULT_REGION, or us-east-1]
+    /// AWS region; AWS_DEFAULT_REGION changes the default
     #[expect(clippy::doc_markdown, reason = "backticks would appear in the help")]
-    #[arg(long, env = "AWS_REGION", hide_env_values = true, default_value_t = default_region(), hide_default_value = true)]
+    #[arg(long, env = "AWS_REGION", hide_env_values = true, default_value_t = default_region())]
     region: String,
     /// Address or network that may reach the API and the load balancer, such as this machine's public address; repeatable
     #[arg(long, value_name = "CIDR", value_delimiter = ',', value_parser = network)]
