@@ -17,6 +17,35 @@ fn assert_waits(cluster: &mut Cluster, arguments: &[&str], message: &str) -> Res
 }
 
 #[test]
+fn only_a_url_without_objects_below_it_is_read_as_a_snapshot_file() -> Result<()> {
+    let mut production = Cluster::new("prefix-source", EtcdVersion::V3_6, 1)?;
+    let server = production.use_s3_store()?;
+    production.set_store_url("s3://store/prod/");
+    production.serve_with(&["--delta-interval=100ms"])?;
+    production.wait_backed_up(0, put(&production, "k", "v")?)?;
+    production.etcdctl(0, &["snapshot", "save", production.path("store/file.db").as_str()])?;
+
+    let reads_of_the_prefix = Arc::new(AtomicUsize::new(0));
+    let count = reads_of_the_prefix.clone();
+    server.set_handler(move |request| {
+        count.fetch_add(usize::from(request.uri().path() == "/store/prod"), Ordering::Relaxed);
+        ProxyAction::Pass
+    });
+
+    for source in ["s3://store/prod/", "s3://store/file.db"] {
+        let mut copy = Cluster::new("prefix-copy", EtcdVersion::V3_6, 1)?;
+        set_profile(&mut copy, &server.endpoint())?;
+        copy.serve_with(&["--restore-from", source, "--restore-from-profile=other"])?;
+
+        assert_eq!(copy.value(0, "k")?, "v", "{source}");
+        copy.finish(&base_log_gate())?;
+    }
+
+    assert_eq!(reads_of_the_prefix.load(Ordering::Relaxed), 0);
+    production.finish(&base_log_gate())
+}
+
+#[test]
 fn a_rehearsal_only_reads_the_store_of_a_running_cluster() -> Result<()> {
     let mut production = Cluster::new("rehearsal-source", EtcdVersion::V3_6, 1)?;
     let server = production.use_s3_store()?;

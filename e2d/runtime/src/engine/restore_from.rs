@@ -6,7 +6,7 @@ pub(crate) mod origin;
 
 use super::legacy_backup::{self, ImportSource};
 use crate::code::Code;
-use crate::config::{RestoreFrom, RestorePoint, SiteConfig};
+use crate::config::{RestoreFrom, RestorePoint, SiteConfig, StoreAccess};
 use crate::node::auth::{self, InspectError};
 use crate::store::scope::{self, ScopeError, Wanted};
 use crate::store::versions::{self, ViewError};
@@ -19,7 +19,7 @@ use e2d_backup::delta::{self, Chain, Packs, ReplayError};
 use e2d_backup::keys::Keys;
 use e2d_backup::replica::{KeyedStore, follow_updates};
 use e2d_backup::snapshot::{self, Compression, FetchError, SnapshotForm, SnapshotMetadata, StoredSnapshot, WriteError};
-use e2d_backup::store::{Store, StoreError};
+use e2d_backup::store::{Prefix, Store, StoreError};
 use e2d_backup::{lineage, restorable};
 use e2d_core::base::id::{LineageId, Nonce, Revision, SnapshotId};
 use e2d_core::observe::Policy;
@@ -116,7 +116,18 @@ pub(crate) async fn open_file(settings: &RestoreFrom) -> Option<ImportSource> {
     if settings.as_of.is_some() || !matches!(settings.point, RestorePoint::Latest) {
         return None;
     }
+
+    // A store's policy need not allow the object that is named like its prefix, and a directory marker is no snapshot.
+    if settings.access.url.is_remote() && has_objects_below(&settings.access).await {
+        return None;
+    }
     legacy_backup::open_single(&settings.access).await
+}
+
+/// A reader of a single file may lack the permission to list, so an error counts as no objects.
+async fn has_objects_below(access: &StoreAccess) -> bool {
+    let Ok(Some(store)) = store::connect(access) else { return false };
+    store.list(&Prefix::default(), None, 1).await.is_ok_and(|page| !page.entries.is_empty())
 }
 
 /// The backup to import.
