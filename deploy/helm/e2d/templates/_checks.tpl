@@ -21,7 +21,8 @@
 
   {{- /* The value may be the key or the password itself, so the error omits it. A schema's error would not. */}}
   {{- range $name, $value := dict "keySecret" .keySecret "envSecret" .envSecret "gossipSecret" .gossipSecret "auth.secret" .auth.secret "tls.secret" .tls.secret }}
-    {{- if and $value (not (regexMatch "^[a-z0-9][-.a-z0-9]*$" $value)) }}
+    {{- /* Any other invalid name may be a placeholder that a post-renderer replaces. */}}
+    {{- if and (regexMatch "^[A-Za-z0-9+/]{20,}=*$" (toString $value)) (regexMatch "[A-Z+/=]" (toString $value)) }}
       {{- fail (printf "%s is the name of a Secret, not its content; create one with: kubectl create secret generic NAME --from-file=ENTRY=FILE" $name) }}
     {{- end }}
   {{- end }}

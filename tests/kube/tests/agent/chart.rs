@@ -274,8 +274,18 @@ fn only_an_etcd_without_tls_needs_no_files_of_the_node() -> Result<()> {
 }
 
 #[test]
+fn a_placeholder_for_a_post_renderer_may_name_a_secret() -> Result<()> {
+    for placeholder in ["${KEY_SECRET}", "KEY_SECRET_PLACEHOLDER"] {
+        let manifest = render(&json!({"keySecret": placeholder}))?;
+
+        assert!(manifest.contains(&format!("secretName: \"{placeholder}\"")), "{manifest}");
+    }
+    Ok(())
+}
+
+#[test]
 fn a_key_in_place_of_its_secrets_name_is_refused_and_not_printed() {
-    let error = format!("{:#}", render(&json!({"keySecret": "hunter2+RWeJ="})).unwrap_err());
+    let error = format!("{:#}", render(&json!({"keySecret": "hunter2+RWeJq83vEjRWeJq80="})).unwrap_err());
 
     assert!(error.contains("keySecret is the name of a Secret"), "{error}");
     assert!(!error.contains("hunter2"), "{error}");

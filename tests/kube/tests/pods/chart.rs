@@ -82,7 +82,7 @@ fn bad_values_fail_with_their_cause() -> Result<()> {
         (json!({"serviceAccount": {"create": true}}), "`serviceAccountName`"),
         (json!({"storageClass": "gp3"}), "`persistence.storageClassName`"),
         (json!({"auth": {"rbac": {"create": false}}}), "auth.secret names a Secret"),
-        (json!({"keySecret": "q83v+RWeJ="}), "keySecret is the name of a Secret"),
+        (json!({"keySecret": "q83vEjRWeJq83vEjRWeJq80="}), "keySecret is the name of a Secret"),
         (json!({"image": {"repository": "e2d"}}), "image=REPOSITORY:TAG"),
         (json!({"env": [{"name": "A", "value": "b"}]}), "extraEnv"),
         (json!({"persistence": {"size": "8GB"}}), "8Gi"),
