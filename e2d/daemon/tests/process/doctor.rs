@@ -65,6 +65,12 @@ fn snapshots_from_before_the_master_key_are_a_warning_once_an_encrypted_one_exis
     let after = &doctor(&cluster, &with_key)?["snapshots"];
     ensure!(after.starts_with("warn snapshots that are not encrypted"), "{after}");
 
+    // As the advice says.
+    cluster.sh(0, r#"for data in $(find store -name '*.zst'); do rm -f "$data" "${data%.db.zst}".manifest "${data%.db.zst}".check; done"#)?;
+    let cleaned = doctor(&cluster, &with_key)?;
+    ensure!(cleaned["snapshots"].starts_with("ok 1 "), "{cleaned:#?}");
+    ensure!(cleaned["restorable"].starts_with("ok"), "{cleaned:#?}");
+
     let because = "the first backups are not encrypted";
     cluster.finish(&base_log_gate().allow("SnapshotUnreadable", because).allow("DeltaChainBroken", because))
 }

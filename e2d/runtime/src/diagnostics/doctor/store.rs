@@ -27,8 +27,9 @@ const OWN_CHECK: &str = "make sure that no rule deletes or archives the backups"
 const CONNECTIVITY_FIX: &str = "check --snapshot-url, the credentials and the network path to the store";
 const KEY_FIX: &str = "check --snapshot-key-file, --snapshot-passphrase-file and --snapshot-kms-key; if you have \
     changed them, restart the daemon, because a reload keeps its old keys";
+/// Goes by the objects' names, because which snapshots a command calls unreadable depends on the keys that it has.
 const UNENCRYPTED_FIX: &str = "a node with a master key neither restores nor prunes them; once you no longer need them, \
-    delete their objects, which `e2d snapshot list` shows as unreadable";
+    delete each object that ends in `.zst`, and its `.manifest` and `.check`; keep all that end in `.zst.enc`";
 
 /// Adds the backup store checks of `e2d doctor`: the master keys load, the store is accessible and is not a replica,
 /// and its snapshots can be opened. Of the snapshot problems, only the most severe is reported.
