@@ -18,8 +18,10 @@
 {{- /* The value may be the key itself, so the error omits it. A schema's error would not. */}}
 {{- range $name, $value := dict "keySecret" .Values.keySecret "envSecret" .Values.envSecret "etcd.tlsSecret" .Values.etcd.tlsSecret }}
   {{- /* Any other invalid name may be a placeholder that a post-renderer replaces. */}}
-  {{- if and (regexMatch "^[A-Za-z0-9+/]{20,}=*$" (toString $value)) (regexMatch "[A-Z+/=]" (toString $value)) }}
-    {{- fail (printf "%s is the name of a Secret, not its content; create one with: kubectl create secret generic NAME --from-file=ENTRY=FILE" $name) }}
+  {{- $text := $value | default "" }}
+  {{- $isKey := and (regexMatch "^[A-Za-z0-9+/]{20,}=*$" $text) (regexMatch "[A-Z+/=]" $text) }}
+  {{- if or $isKey (regexMatch "^[./~]" $text) }}
+    {{- fail (printf "%s is the name of a Secret, not a key or a file; values.yaml names its entries, as in: kubectl create secret generic NAME --from-file=backup.key=FILE" $name) }}
   {{- end }}
 {{- end }}
 

@@ -1,13 +1,17 @@
 {{- /* Fails if values contradict each other, which the schema cannot explain. */}}
 {{- define "e2d.checkValues" }}
   {{- $guide := "docs/runbooks/bitnami.md translates the other values of Bitnami's chart" }}
-  {{- range $theirs, $ours := dict "replicaCount" "replicas" "serviceAccount" "serviceAccountName" "storageClass" "persistence.storageClassName" }}
-    {{- if hasKey $ $theirs }}
-      {{- fail (printf "this chart calls %s `%s`; %s" $theirs $ours $guide) }}
-    {{- end }}
+  {{- if hasKey . "replicaCount" }}
+    {{- fail (printf "this chart calls replicaCount `replicas`; %s" $guide) }}
+  {{- end }}
+  {{- if or (hasKey . "storageClass") (hasKey .persistence "storageClass") }}
+    {{- fail (printf "this chart calls storageClass `persistence.storageClassName`; %s" $guide) }}
+  {{- end }}
+  {{- if hasKey . "serviceAccount" }}
+    {{- fail (printf "this chart creates no account for its members; run `kubectl create serviceaccount NAME`, and set `serviceAccountName`; %s" $guide) }}
   {{- end }}
   {{- if hasKey .auth "rbac" }}
-    {{- fail (printf "in place of auth.rbac, auth.secret names a Secret with root's password; %s" $guide) }}
+    {{- fail (printf "remove auth.rbac; authentication is off unless auth.secret names a Secret with root's password; %s" $guide) }}
   {{- end }}
   {{- if kindIs "map" .image }}
     {{- fail "image is one string; use: --set image=REPOSITORY:TAG" }}
@@ -22,8 +26,10 @@
   {{- /* The value may be the key or the password itself, so the error omits it. A schema's error would not. */}}
   {{- range $name, $value := dict "keySecret" .keySecret "envSecret" .envSecret "gossipSecret" .gossipSecret "auth.secret" .auth.secret "tls.secret" .tls.secret }}
     {{- /* Any other invalid name may be a placeholder that a post-renderer replaces. */}}
-    {{- if and (regexMatch "^[A-Za-z0-9+/]{20,}=*$" (toString $value)) (regexMatch "[A-Z+/=]" (toString $value)) }}
-      {{- fail (printf "%s is the name of a Secret, not its content; create one with: kubectl create secret generic NAME --from-file=ENTRY=FILE" $name) }}
+    {{- $text := $value | default "" }}
+    {{- $isKey := and (regexMatch "^[A-Za-z0-9+/]{20,}=*$" $text) (regexMatch "[A-Z+/=]" $text) }}
+    {{- if or $isKey (regexMatch "^[./~]" $text) }}
+      {{- fail (printf "%s is the name of a Secret, not a key or a file; values.yaml names its entries, as in: kubectl create secret generic NAME --from-file=backup.key=FILE" $name) }}
     {{- end }}
   {{- end }}
 

@@ -81,6 +81,8 @@ fn bad_values_fail_with_their_cause() -> Result<()> {
         (json!({"replicaCount": 3}), "replicaCount `replicas`"),
         (json!({"serviceAccount": {"create": true}}), "`serviceAccountName`"),
         (json!({"storageClass": "gp3"}), "`persistence.storageClassName`"),
+        (json!({"persistence": {"storageClass": "gp3"}}), "`persistence.storageClassName`"),
+        (json!({"keySecret": "./backup.key"}), "keySecret is the name of a Secret"),
         (json!({"auth": {"rbac": {"create": false}}}), "auth.secret names a Secret"),
         (json!({"keySecret": "q83vEjRWeJq83vEjRWeJq80="}), "keySecret is the name of a Secret"),
         (json!({"image": {"repository": "e2d"}}), "image=REPOSITORY:TAG"),
