@@ -82,7 +82,7 @@ impl InitArgs {
             if self.subnet_ids.is_empty() && self.allow.is_empty() { "set `subnet_ids` in it, then " } else { "" };
         let plan = format!("control-plane plan --file {path}");
         output::note(&format!(
-            "Wrote {path} for {region}, which --region or AWS_REGION selects. To preview it without AWS, run `{plan} \
+            "Wrote {path} for {region}, which --region changes. To preview it without AWS, run `{plan} \
              --offline`. Next: {edit}run `{plan}`",
             region = self.region
         ));

@@ -66,18 +66,14 @@ pub(super) const HABITS: &[Habit] = &[
     .only_with("peer-cert"),
     Habit::new(&["--auto-compaction-retention", "--auto-compaction-mode"], "use `--etcd-compaction`")
         .only_with("etcd-compaction"),
-    Habit::new(
-        &[
-            "--election-timeout",
-            "--heartbeat-interval",
-            "--max-request-bytes",
-            "--max-txn-ops",
-            "--quota-backend-bytes",
-            "--snapshot-count",
-        ],
-        "pass etcd's own flags as `--etcd-arg --FLAG=VALUE`",
-    )
-    .only_with("etcd-arg"),
+    Habit::new(&["--election-timeout"], "use `--etcd-election-ms`").only_with("etcd-election-ms"),
+    Habit::new(&["--heartbeat-interval"], "use `--etcd-heartbeat-ms`").only_with("etcd-heartbeat-ms"),
+    Habit::new(&["--quota-backend-bytes"], "use `--etcd-quota-bytes`").only_with("etcd-quota-bytes"),
+    Habit::new(&["--snapshot-count"], "leave this flag out, because e2d sets it").only_with("etcd-arg"),
+    Habit::new(&["--max-request-bytes", "--max-txn-ops"], "pass etcd's own flags as `--etcd-arg --FLAG=VALUE`")
+        .only_with("etcd-arg"),
+    Habit::new(&["VALUE"], "each value belongs to a flag; write one of etcd's own as `--etcd-arg --FLAG=VALUE`")
+        .only_with("etcd-arg"),
     Habit::new(
         &["--insecure-skip-tls-verify"],
         "the agent always verifies etcd's certificate; pass its CA as `--cacert`, and use one of its names in `--endpoints`",

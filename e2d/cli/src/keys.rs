@@ -115,7 +115,16 @@ async fn open(site: &SiteConfig, epoch: EpochFlag, wanted: Wanted) -> Result<(Hi
     history.has_ended = catalog.scope.as_ref().is_some_and(|scope| scope.has_ended);
 
     if let Some(newest) = catalog.contents.unreadable.last() {
-        note(&format!("ignoring unreadable snapshots ({}): {}", catalog.contents.unreadable.len(), newest.reason));
+        let advice = if catalog.keys.encrypts() {
+            ""
+        } else {
+            "; if they are encrypted, pass their key, as with --snapshot-key-file"
+        };
+        note(&format!(
+            "ignoring unreadable snapshots ({}): {}{advice}",
+            catalog.contents.unreadable.len(),
+            newest.reason
+        ));
     }
     Ok((history, catalog.scope))
 }
