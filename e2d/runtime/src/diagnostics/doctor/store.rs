@@ -29,7 +29,8 @@ const KEY_FIX: &str = "check --snapshot-key-file, --snapshot-passphrase-file and
     changed them, restart the daemon, because a reload keeps its old keys";
 /// Goes by the objects' names, because which snapshots a command calls unreadable depends on the keys that it has.
 const UNENCRYPTED_FIX: &str = "a node with a master key neither restores nor prunes them; once you no longer need them, \
-    delete each object that ends in `.zst`, and its `.manifest` and `.check`; keep all that end in `.zst.enc`";
+    delete each object in this store's `archives/` and `segments/` that ends in `.zst`, and the `.manifest` and \
+    `.check` of the same name; keep all that end in `.zst.enc`";
 
 /// Adds the backup store checks of `e2d doctor`: the master keys load, the store is accessible and is not a replica,
 /// and its snapshots can be opened. Of the snapshot problems, only the most severe is reported.
