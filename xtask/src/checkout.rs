@@ -1,4 +1,4 @@
-//! The source tree in the cache directory, in which `.ci/run`, the suites and the last release are compiled.
+//! The source tree in the cache directory, in which `.ci/run` and the suites compile.
 //!
 //! Cargo goes by modification times, which mislead in a working tree: after `mv file.bak file`, it keeps the binaries
 //! of other sources. Only git writes here, and only the files that differ, so Cargo recompiles exactly what changed.
