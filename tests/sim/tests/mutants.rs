@@ -1,7 +1,7 @@
 //! Every mutant is caught by an invariant, and every scenario passes without one.
 //!
 //! Each line names the guarantees of which one must fail, and a seed that shows it. If a simulator change invalidates
-//! the seed, the test finds and prints another (`--success-output final`).
+//! the seed, the test fails and names another, because the search can take minutes.
 #![cfg(test)]
 
 use e2d_sim::faults::scenarios::{self, Scenario};
@@ -11,7 +11,7 @@ use e2d_sim::run::run_setup;
 use e2d_sim::setup::Setup;
 
 /// The number of seeds within which a mutant must be caught. Most are caught by one seed in ten, the rarest by one in
-/// two hundred.
+/// four hundred.
 const MAX_SEEDS: u64 = 1_000;
 
 /// The number of seeds of each scenario that must pass without a mutant.
@@ -25,9 +25,7 @@ fn assert_caught(mutant: Mutant, guarantees: &[&str], known: u64) {
         Verdict::Healed | Verdict::NeedsOperator(_) => false,
     });
     let seed = found.unwrap_or_else(|| panic!("{mutant:?} was not caught in {MAX_SEEDS} seeds"));
-    if seed != known {
-        eprintln!("{mutant:?}: replace seed {known} with {seed}");
-    }
+    assert_eq!(seed, known, "{mutant:?} is still caught, but by another seed; replace {known} with {seed}");
 }
 
 macro_rules! caught {
@@ -52,10 +50,10 @@ caught! {
     catches_lineage_write_without_compare_and_swap: UnconditionalWrite breaks S2 | S13, seed 1;
     catches_restore_while_members_are_only_unreachable: RestoreWhenUnreachable breaks S3, seed 0;
     catches_cluster_token_reused_across_epochs: ConstantToken breaks S16, seed 0;
-    catches_serving_before_the_epoch_is_live: NoGate breaks S1 | S9, seed 6;
+    catches_serving_before_the_epoch_is_live: NoGate breaks S1 | S9, seed 22;
     catches_replacement_with_an_outdated_member_list: OutdatedMemberListIgnored breaks S3, seed 0;
     catches_member_id_reused_on_an_empty_disk: AddressIsIdentity breaks S11, seed 0;
-    catches_unsealing_without_reading_the_store: UnsealAnyTime breaks S3, seed 193;
+    catches_unsealing_without_reading_the_store: UnsealAnyTime breaks S3, seed 391;
     catches_store_error_treated_as_no_store: EmptyOnStoreError breaks S2, seed 0;
     catches_write_timeout_treated_as_success: TimeoutIsSuccess breaks S13, seed 0;
     catches_members_restoring_different_snapshots: EachRestoresLatestSnapshot breaks S7, seed 4;
@@ -66,10 +64,10 @@ caught! {
     catches_restore_after_a_full_restart: RestartRestores breaks S13, seed 0;
     catches_data_discarded_after_a_slow_start: SelfDestruct breaks S4, seed 1;
     catches_quarantine_before_the_node_id_is_retired: QuarantineBeforeRetiring breaks S6, seed 0;
-    catches_snapshot_listed_before_it_is_complete: ListedBeforeWritten breaks S15, seed 1;
+    catches_snapshot_listed_before_it_is_complete: ListedBeforeWritten breaks S15, seed 2;
     catches_restore_without_verification: NothingVerified breaks S15, seed 1;
-    catches_backup_written_into_a_newer_epoch: UnfencedWriter breaks S16, seed 46;
-    catches_keyspace_edit_that_bypasses_raft: EditsBypassRaft breaks S7 | S8, seed 1;
+    catches_backup_written_into_a_newer_epoch: UnfencedWriter breaks S16, seed 27;
+    catches_keyspace_edit_that_bypasses_raft: EditsBypassRaft breaks S7 | S8, seed 2;
     catches_restore_without_a_revision_bump: NoBump breaks S9, seed 0;
     catches_too_many_initial_members: AllVisibleNodesBootstrap breaks S13, seed 14;
     catches_stale_node_state_overriding_a_newer_one: StaleNodeState breaks S13, seed 1;
@@ -85,7 +83,7 @@ caught! {
     catches_concurrent_membership_changes: ManyChanges breaks S5, seed 0;
     catches_one_sealed_disk_counted_as_a_majority: OneDiskIsMajority breaks S3, seed 72;
     catches_final_snapshot_without_uncommitted_entries: CommittedEntriesOnly breaks S3, seed 7;
-    catches_restore_from_a_superseded_final_snapshot: SupersededSnapshotUsed breaks S3, seed 6;
+    catches_restore_from_a_superseded_final_snapshot: SupersededSnapshotUsed breaks S3, seed 21;
     catches_pruning_by_age_alone: PruneByAgeOnly breaks S14, seed 15;
     catches_unlisted_instance_treated_as_terminated: AbsenceIsDeath breaks S1 | S3, seed 0;
     catches_stopped_instance_treated_as_terminated: StoppedIsDeath breaks S3, seed 1;
@@ -100,14 +98,14 @@ caught! {
     catches_fencing_that_discards_writes: FencingDiscardsWrites breaks S16, seed 2;
     catches_member_that_never_reads_the_store: StoreIgnoredAfterStart breaks S16, seed 0;
     catches_terminations_that_skip_their_turn: TerminationSkipsTurns breaks S4, seed 0;
-    catches_lost_backups_that_are_never_replaced: BackupsNeverAudited breaks S25 | S32, seed 0;
+    catches_lost_backups_that_are_never_replaced: BackupsNeverAudited breaks S25 | S32, seed 28;
     catches_restore_that_ignores_a_gap: RestoreIgnoresGap breaks S3, seed 2;
     catches_graceful_stop_that_loses_writes: StopWithoutSnapshot breaks S26, seed 7;
     catches_shared_machine_id_taken_for_the_same_machine: MachineIdIsProof breaks S1, seed 0;
     catches_restore_during_the_last_snapshot: ShutdownIgnoresChallenge breaks S1, seed 9;
-    catches_learner_added_under_an_unconfirmed_name: NameIsProof breaks S31, seed 31;
-    catches_copy_starting_beside_a_force_deleted_pod: UnconfirmedMemberStarts breaks S31, seed 75;
-    catches_join_while_a_stale_name_has_its_address: JoinIgnoresNames breaks S11, seed 59;
+    catches_learner_added_under_an_unconfirmed_name: NameIsProof breaks S31, seed 10;
+    catches_copy_starting_beside_a_force_deleted_pod: UnconfirmedMemberStarts breaks S31, seed 26;
+    catches_join_while_a_stale_name_has_its_address: JoinIgnoresNames breaks S11, seed 7;
     catches_force_deleted_pod_ignoring_challenges: DeletedPodNeverAnswers breaks S1, seed 0;
     catches_two_copies_running_under_one_name: NameIdentifiesOriginal breaks S11, seed 12;
     catches_member_waiting_for_a_vanished_copy: CloneNeverExpires breaks S13, seed 9;
@@ -115,8 +113,8 @@ caught! {
     catches_copy_that_the_store_never_shows: CopyNeverRegisters breaks S11, seed 0;
     catches_rollback_spliced_onto_the_old_backups: OnlyRevisionsCompared breaks S32, seed 34;
     catches_backlog_of_a_superseded_site: LateDeltaJoinsLiveBranch breaks S32, seed 0;
-    catches_snapshot_of_a_copy_in_the_live_history: SnapshotJoinsLiveBranch breaks S32, seed 81;
-    catches_final_delta_of_a_restarted_copy: FinalDeltaJoinsLiveBranch breaks S32, seed 1;
+    catches_snapshot_of_a_copy_in_the_live_history: SnapshotJoinsLiveBranch breaks S32, seed 159;
+    catches_final_delta_of_a_restarted_copy: FinalDeltaJoinsLiveBranch breaks S32, seed 8;
     catches_successors_waiting_for_pods_that_they_saw_stop: ChallengeNeverWithdrawn breaks S13, seed 0;
 }
 
