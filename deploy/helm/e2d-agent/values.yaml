@@ -3,6 +3,9 @@ image: localhost/e2d:0.4.0-etcd-3.6.16
 imagePullPolicy: ""
 imagePullSecrets: []
 
+# The DaemonSet's name. The default is the release's, so a second alias in a parent chart needs this.
+fullnameOverride: ""
+
 # Required: the backup store, as s3://BUCKET/PREFIX/, az://CONTAINER/PREFIX/ or gs://BUCKET/PREFIX/.
 # A file:// store must be on a shared volume in extraVolumes.
 snapshotUrl: ""

@@ -1,3 +1,19 @@
+{{- define "e2d-agent.name" }}
+  {{- .Values.fullnameOverride | default .Release.Name }}
+{{- end }}
+
+{{- /* Fails if another alias of this chart has the same name. All the charts of a release share `.Release`. */}}
+{{- define "e2d-agent.checkName" }}
+  {{- $name := include "e2d-agent.name" . }}
+  {{- $key := printf "e2d-agent/%s" $name }}
+  {{- with get .Release $key }}
+    {{- if ne . $.Template.BasePath }}
+      {{- fail (printf "two copies of this chart would both be named %s; give one that does not run yet its own fullnameOverride, probePort and dataDir" $name) }}
+    {{- end }}
+  {{- end }}
+  {{- $_ := set .Release $key .Template.BasePath }}
+{{- end }}
+
 {{- /*
 Returns the Pod's `nodeSelector` and `affinity` as JSON.
 
@@ -76,7 +92,7 @@ The defaults are repeated here, because `helm upgrade --reuse-values` from chart
 */}}
 {{- define "e2d-agent.undo" }}
   {{- $undo := mergeOverwrite (dict "apiServer" "https://127.0.0.1:6443") (.Values.undo | default dict) }}
-  {{- $undo = set $undo "name" (printf "%s-undo" .Release.Name) }}
+  {{- $undo = set $undo "name" (printf "%s-undo" (include "e2d-agent.name" .)) }}
   {{- $undo = set $undo "serviceAccount" (.Values.serviceAccountName | default $undo.name) }}
 
   {{- if and $undo.enabled $undo.encryptionConfig $undo.encryptionSecret }}

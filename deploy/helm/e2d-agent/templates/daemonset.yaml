@@ -1,3 +1,7 @@
+{{- include "e2d-agent.checkName" . }}
+{{- if kindIs "map" .Values.image }}
+  {{- fail "image is one string; use: --set image=REPOSITORY:TAG" }}
+{{- end }}
 {{- $labels := dict "app.kubernetes.io/name" .Chart.Name "app.kubernetes.io/instance" .Release.Name }}
 
 {{- /* After `helm upgrade --reuse-values`, every value that chart 0.3.0 lacks is absent. */}}
@@ -66,7 +70,7 @@
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
-  name: {{ toJson .Release.Name }}
+  name: {{ include "e2d-agent.name" . | toJson }}
   namespace: {{ toJson .Release.Namespace }}
   labels: {{ toJson $labels }}
 spec:

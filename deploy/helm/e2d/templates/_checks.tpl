@@ -92,10 +92,20 @@
 {{- /* Fails if another alias of this chart has the same name. All the charts of a release share `.Release`. */}}
 {{- define "e2d.checkName" }}
   {{- $name := (include "e2d.cluster" . | fromJson).name }}
+  {{- $rename := printf "--set %s.fullnameOverride=%s-%s" .Chart.Name .Release.Name (lower .Chart.Name) }}
+
+  {{- /* Kubernetes would refuse the StatefulSet, but only after Helm had given its Services to the other alias. */}}
+  {{- $set := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+  {{- $claim := dig "spec" "volumeClaimTemplates" (list dict) $set | first }}
+  {{- $owner := dig "spec" "selector" "matchLabels" "app.kubernetes.io/name" .Chart.Name $set }}
+  {{- if and (hasKey (dig "metadata" "annotations" dict $claim) "e2d/size") (ne $owner .Chart.Name) }}
+    {{- fail (printf "the StatefulSet %s belongs to the chart or alias %s, which must keep its name; for another cluster, add: %s" $name $owner $rename) }}
+  {{- end }}
+
   {{- $key := printf "e2d/%s" $name }}
   {{- with get .Release $key }}
     {{- if ne . $.Template.BasePath }}
-      {{- fail (printf "two copies of this chart would both be named %s; add: --set %s.fullnameOverride=%s-%s" $name $.Chart.Name $.Release.Name (lower $.Chart.Name)) }}
+      {{- fail (printf "two copies of this chart would both be named %s; rename one that does not run yet, as in: %s" $name $rename) }}
     {{- end }}
   {{- end }}
   {{- $_ := set .Release $key .Template.BasePath }}

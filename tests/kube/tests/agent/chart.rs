@@ -228,6 +228,32 @@ fn undo_takes_its_image_from_the_agents_registry_and_version() -> Result<()> {
     Ok(())
 }
 
+#[test]
+fn two_aliases_in_a_parent_chart_need_names_of_their_own() -> Result<()> {
+    let parent = tempfile::tempdir()?;
+    let charts = parent.path().join("charts");
+    fs_err::create_dir(&charts)?;
+    run_command(Command::new("cp").arg("--recursive").arg(repository_path("deploy/helm/e2d-agent")).arg(charts))?;
+
+    let aliases = ["a", "b"].map(|alias| json!({"name": "e2d-agent", "version": "*", "alias": alias}));
+    let chart = json!({"apiVersion": "v2", "name": "app", "version": "1.0.0", "dependencies": aliases});
+    fs_err::write(parent.path().join("Chart.yaml"), chart.to_string())?;
+
+    let render = |names: &[&str]| {
+        let mut helm = Command::new(Parts::locate()?.binary("helm")?);
+        helm.args(["template", "app", "--set=a.snapshotUrl=s3://a/,b.snapshotUrl=s3://b/"]).args(names);
+        run_command(helm.arg(parent.path()))
+    };
+
+    let error = render(&[]).err().context("both aliases got one name")?;
+    ensure!(format!("{error:#}").contains("its own fullnameOverride"), "{error:#}");
+
+    let manifest = render(&["--set=b.fullnameOverride=events"])?;
+    ensure!(manifest.contains(r#"name: "app""#), "{manifest}");
+    ensure!(manifest.contains(r#"name: "events""#), "{manifest}");
+    Ok(())
+}
+
 /// Released charts render all of these values, which can be right, so none is an error.
 #[test]
 fn the_notes_warn_only_about_values_that_are_probably_wrong() -> Result<()> {

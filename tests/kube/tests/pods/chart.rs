@@ -122,23 +122,62 @@ fn a_pause_keeps_the_claim_template_and_a_resize_changes_it() -> Result<()> {
     Ok(())
 }
 
+/// Returns what Helm prints after an install with these flags.
+fn notes(flags: &[&str]) -> Result<String> {
+    let mut helm = Command::new(Parts::locate()?.binary("helm")?);
+    helm.args(["install", "shop", "--dry-run=client", "--set=snapshotUrl=s3://bucket/etcd/"]);
+    helm.args(flags).env("KUBECONFIG", "/dev/null");
+
+    let output = run_command(helm.arg(repository_path(CHART)))?;
+    let (_, notes) = output.split_once("\nNOTES:\n").context("Helm printed no notes")?;
+    Ok(notes.to_owned())
+}
+
 #[test]
 fn the_quota_that_the_notes_suggest_fits_the_volume() -> Result<()> {
     for size in ["1Gi", "3Gi", "4Gi", "8Gi", "15G"] {
-        let notes = |more: &[&str]| {
-            let mut helm = Command::new(Parts::locate()?.binary("helm")?);
-            helm.args(["install", "shop", "--dry-run=client", "--set=snapshotUrl=s3://bucket/etcd/"]);
-            helm.arg(format!("--set=persistence.size={size}")).args(more).env("KUBECONFIG", "/dev/null");
-            run_command(helm.arg(repository_path(CHART)))
-        };
+        let size_flag = format!("--set=persistence.size={size}");
 
-        let warned = notes(&[])?;
+        let warned = notes(&[&size_flag])?;
         let hint = warned.lines().find_map(|line| line.split_once("lower the quota, as in: "));
         let (_, flags) = hint.with_context(|| format!("no warning for {size}"))?;
 
-        let followed = notes(&flags.split(' ').collect::<Vec<_>>())?;
+        let followed = notes(&[vec![size_flag.as_str()], flags.split(' ').collect()].concat())?;
         ensure!(!followed.contains("WARNING: persistence.size"), "{flags} does not fit {size}");
     }
+    Ok(())
+}
+
+#[test]
+fn the_notes_warn_only_about_values_that_are_probably_wrong() -> Result<()> {
+    let global_class = "--set=global.storageClass=fast";
+    let without_tls = "--set=tls.enabled=false";
+
+    let cases: [(&[&str], Option<&str>); 8] = [
+        (&[], None),
+        (&["--set=image=localhost/e2d:1"], Some("no registry serves")),
+        (&["--set=env.AWS_SECRET_ACCESS_KEY=abc"], Some("in plain text")),
+        (&["--set=env.AWS_REGION=eu-west-1"], None),
+        (&[global_class], Some("--set persistence.storageClassName=fast")),
+        (&[global_class, "--set=persistence.storageClassName=fast"], None),
+        (&[without_tls], Some("neither TLS nor a password")),
+        (&[without_tls, "--set=auth.secret=root"], None),
+    ];
+    for (flags, expected) in cases {
+        let notes = notes(&[&["--set=image=example.com/e2d:1"], flags].concat())?;
+
+        let warnings: Vec<&str> = notes.lines().filter(|line| line.starts_with("WARNING")).collect();
+        assert_eq!(warnings.len(), usize::from(expected.is_some()), "{flags:?}: {warnings:?}");
+        assert!(expected.is_none_or(|text| warnings[0].contains(text)), "{flags:?}: {warnings:?}");
+    }
+    Ok(())
+}
+
+#[test]
+fn the_notes_do_not_repeat_a_password_that_was_given_as_a_name() -> Result<()> {
+    let notes = notes(&["--set=auth.secret=Made_Up"])?;
+
+    assert!(!notes.contains("Made_Up"), "{notes}");
     Ok(())
 }
 
