@@ -2,15 +2,19 @@
 # Turns on etcd authentication with the mounted root password. If it is on, this only checks that password.
 set -u
 file=/etc/e2d/auth/password
-password=$(cat $file)
 
-# etcdctl would set only the first word.
-case $password in
-'' | *[[:space:]]*)
-    echo "root's password is empty or contains whitespace; correct the Secret in auth.secret" >&2
-    exit 1
-    ;;
-esac
+# The kubelet updates the file when the Secret is corrected, so each attempt reads it.
+read_password() {
+    password=$(cat $file)
+
+    # etcdctl would set only the first word.
+    case $password in
+    '' | *[[:space:]]*)
+        echo "root's password is empty or contains whitespace; correct the Secret in auth.secret" >&2
+        exit 1
+        ;;
+    esac
+}
 
 # A member that started without the password would be unready until its Pod is replaced.
 members_have_password() {
@@ -33,7 +37,7 @@ enable_auth() {
 
 # etcd is open until this succeeds, so the Job's own backoff would be too slow.
 attempts=0
-until members_have_password && enable_auth; do
+until read_password && members_have_password && enable_auth; do
     attempts=$((attempts + 1))
     sleep $((attempts < 300 ? 1 : 30))
 done
