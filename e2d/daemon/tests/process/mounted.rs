@@ -3,7 +3,7 @@
 use crate::fixture::{Cluster, WAIT_TIMEOUT, base_log_gate};
 use anyhow::{Result, ensure};
 use camino::Utf8PathBuf;
-use e2d_testkit::{EtcdVersion, wait_for_text};
+use e2d_testkit::{EtcdVersion, wait_for_text, write_private};
 
 fn with_mounted_settings(test: &str, nodes: usize) -> Result<(Cluster, Utf8PathBuf)> {
     let mut cluster = Cluster::new(test, EtcdVersion::V3_6, nodes)?;
@@ -40,6 +40,21 @@ fn a_member_that_does_not_serve_exits_for_a_correction() -> Result<()> {
     cluster.wait_status(0, "the node to wait for its peers", |status| status["serves"] == false)?;
 
     fs_err::write(directory.join("E2D_SNAPSHOT_INTERVAL"), "1h")?;
+
+    ensure!(cluster.wait_exit(0)? == Some(0), "{}", cluster.log(0)?);
+    cluster.finish(&base_log_gate())
+}
+
+#[test]
+fn a_member_that_does_not_serve_exits_for_a_corrected_master_key() -> Result<()> {
+    let (mut cluster, _) = with_mounted_settings("mounted-key", 3)?;
+    let key_file = cluster.path("backup.key");
+    write_private(&key_file, "1".repeat(64))?;
+    cluster.set_env("E2D_SNAPSHOT_KEY_FILE", key_file.as_str());
+    cluster.start(0)?;
+    cluster.wait_status(0, "the node to wait for its peers", |status| status["serves"] == false)?;
+
+    fs_err::write(&key_file, "2".repeat(64))?;
 
     ensure!(cluster.wait_exit(0)? == Some(0), "{}", cluster.log(0)?);
     cluster.finish(&base_log_gate())

@@ -7,11 +7,15 @@ use std::ffi::OsString;
 use std::io::{self, Read as _};
 use std::os::unix::ffi::OsStringExt as _;
 use std::path::Path;
+use zeroize::Zeroizing;
 
 /// The directories, separated by colons. The Helm chart sets this.
 pub(crate) const DIRECTORIES_VARIABLE: &str = "E2D_ENV_DIRS";
 /// Kubernetes allows this much in a whole Secret.
 const MAX_FILE_BYTES: u64 = 1 << 20;
+
+/// The ends of the names of e2d's variables that list files with a secret.
+const SECRET_FILE_SUFFIXES: [&str; 3] = ["_KEY_FILE", "_PASSPHRASE_FILE", "_PASSWORD_FILE"];
 
 const AWS_KEY_ID: &str = "AWS_ACCESS_KEY_ID";
 const AWS_SESSION_TOKEN: &str = "AWS_SESSION_TOKEN";
@@ -39,6 +43,28 @@ pub fn is_in_chart() -> bool {
     std::env::var_os(DIRECTORIES_VARIABLE).is_some_and(|directories| !directories.is_empty())
 }
 
+/// Reads each file of a key, passphrase or password that e2d's variables name. An unreadable one is `None`.
+pub(crate) fn secret_files() -> Vec<Option<Zeroizing<Vec<u8>>>> {
+    let is_secret = |name: &str| name.starts_with("E2D_") && SECRET_FILE_SUFFIXES.iter().any(|end| name.ends_with(end));
+    let lists = std::env::vars_os().filter(|(name, _)| name.to_str().is_some_and(is_secret));
+
+    let mut contents = Vec::new();
+    for (_, list) in lists {
+        for path in list.to_string_lossy().split(',').map(|path| Path::new(path.trim())) {
+            // Opening a pipe would block.
+            let content = path.is_file().then(|| read_limited(path).ok()).flatten();
+            contents.push(content.map(Zeroizing::new));
+        }
+    }
+    contents
+}
+
+fn read_limited(path: &Path) -> io::Result<Vec<u8>> {
+    let mut content = Vec::new();
+    fs_err::File::open(path)?.take(MAX_FILE_BYTES).read_to_end(&mut content)?;
+    Ok(content)
+}
+
 impl Mounted {
     /// Is empty without `E2D_ENV_DIRS`. Of two files with one name, the later directory's counts.
     pub fn read() -> io::Result<Self> {
@@ -59,9 +85,7 @@ impl Mounted {
                 continue;
             }
 
-            let mut value = Vec::new();
-            fs_err::File::open(entry.path())?.take(MAX_FILE_BYTES).read_to_end(&mut value)?;
-            self.0.insert(entry.file_name(), OsString::from_vec(value));
+            self.0.insert(entry.file_name(), OsString::from_vec(read_limited(&entry.path())?));
         }
         Ok(())
     }

@@ -1,18 +1,33 @@
-//! Applies changes of the [mounted settings](crate::config::mounted).
+//! Applies changes of the [mounted settings](crate::config::mounted), and of the files of keys and passwords.
 //!
 //! A `StatefulSet` updates one Pod and waits until it is ready, which no member can be alone. So a member that does not
 //! serve exits, and the kubelet starts it with the corrected environment.
 
 use super::event::Event;
-use crate::config::mounted::Mounted;
+use crate::config::mounted::{self, Mounted};
 use crate::status::metrics::PublishedState;
+use std::io;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::{mpsc, watch};
+use zeroize::Zeroizing;
 
 const INTERVAL: Duration = Duration::from_secs(1);
 /// An election is over sooner, and must not give a wrong setting to every member at once.
 const MIN_OUTAGE: Duration = Duration::from_secs(10);
+
+/// What the kubelet can change while the container runs.
+#[derive(Clone, PartialEq, Eq)]
+struct Inputs {
+    variables: Mounted,
+    secret_files: Vec<Option<Zeroizing<Vec<u8>>>>,
+}
+
+impl Inputs {
+    fn read() -> io::Result<Self> {
+        Ok(Self { variables: Mounted::read()?, secret_files: mounted::secret_files() })
+    }
+}
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Change {
@@ -39,7 +54,7 @@ fn react(change: Change, outage: Duration) -> Reaction {
 }
 
 pub(super) async fn watch(published: watch::Receiver<Arc<PublishedState>>, events: mpsc::Sender<Event>) {
-    let Ok(at_start) = Mounted::read() else { return };
+    let Ok(at_start) = Inputs::read() else { return };
     let mut previous = at_start.clone();
     let mut served_at = Instant::now();
 
@@ -50,11 +65,11 @@ pub(super) async fn watch(published: watch::Receiver<Arc<PublishedState>>, event
         }
 
         // The kubelet can replace the files between two reads, so only a repeated result counts.
-        let Ok(current) = Mounted::read() else { continue };
+        let Ok(current) = Inputs::read() else { continue };
         let is_settled = std::mem::replace(&mut previous, current.clone()) == current;
         let change = if !is_settled || current == at_start {
             Change::None
-        } else if current.renewed_credentials().is_empty() {
+        } else if current.variables.renewed_credentials().is_empty() {
             Change::Other
         } else {
             Change::Credentials
