@@ -71,6 +71,32 @@ fn certificates_expired_by_a_clock_step_are_renewed_at_once() -> Result<()> {
     cluster.finish(&base_log_gate())
 }
 
+/// S34
+#[test]
+fn a_member_in_the_chart_restarts_with_its_previous_files_while_the_new_ones_are_invalid() -> Result<()> {
+    let mut cluster = with_tls("restart-with-copies", EtcdVersion::V3_6, false)?;
+    cluster.sh(0, "mkdir mounted")?;
+    let mounted = cluster.path("mounted");
+    cluster.set_env("E2D_ENV_DIRS", mounted.as_str());
+    cluster.start_all()?;
+    cluster.stop(0)?;
+
+    // The certificates arrive before their CA.
+    cluster.sh(0, "cp --archive node old-node && mkdir next && cd next && e2d pki init --key-type ecdsa")?;
+    cluster.sh(0, "cd next && e2d pki gencerts --key-type ecdsa --hosts $E2D_HOST --output-dir node")?;
+    cluster.sh(0, "cp next/node/server.* next/node/peer.* node/")?;
+    cluster.start_all()?;
+
+    cluster.wait_health(0, "degraded: CertificateInvalid")?;
+    let old_client = "--cacert ca/ca.crt --cert client/client.crt --key client/client.key";
+    let get = GET.replace("&&", "&& unset ETCDCTL_CACERT ETCDCTL_CERT ETCDCTL_KEY &&");
+    cluster.sh(0, &format!("{get} {old_client}")).context("etcd does not serve its previous certificate")?;
+
+    cluster.sh(0, "cp old-node/* node/")?;
+    clients_connect(&cluster)?;
+    cluster.finish(&base_log_gate().allow("CertificateInvalid", "the certificates are of another CA"))
+}
+
 #[test]
 fn expired_certificate_error_prints_a_working_renew_command() -> Result<()> {
     let mut cluster = with_tls("expired", EtcdVersion::V3_6, true)?;

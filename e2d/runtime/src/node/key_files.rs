@@ -1,7 +1,7 @@
 //! Loads certificates and gossip keys at startup and on SIGHUP. Certificates also reload when their files change.
 //!
-//! An invalid file is fatal at startup. On reload it is logged and the previous one stays in use, so a partial renewal
-//! causes no outage.
+//! On reload an invalid file is logged and the previous one stays in use, so a partial renewal causes no outage. At
+//! startup it is fatal, except for a member in the Helm chart that has its previous files.
 
 mod in_use;
 pub(crate) mod peers;
@@ -157,6 +157,20 @@ impl Certificates {
         ];
 
         Self::read(keys, hosts)
+    }
+
+    /// Loads the copies that an earlier process served, as if they were still the configured files.
+    pub(crate) fn load_copies(keys: &Keys, network: &Network, state_dir: &Utf8Path) -> Option<Self> {
+        let [server, peer] = staged::etcd_files(state_dir);
+        let copies = Keys {
+            ca_cert: server.authority,
+            server: KeyPair { cert: server.certificate, key: server.key },
+            peer: KeyPair { cert: peer.certificate, key: peer.key },
+            ..keys.clone()
+        };
+
+        let loaded = Self::load(&copies, network, false).ok()?;
+        Some(Self { keys: keys.clone(), ..loaded })
     }
 
     fn reread(&self) -> Result<Self, CertificateError> {

@@ -2,6 +2,7 @@
 
 use super::{machine, name};
 use crate::code::Code;
+use crate::config::mounted::is_in_chart;
 use crate::config::value::Size;
 use crate::config::{Keys, Network, RunConfig, Security, SiteConfig, etcd_path};
 use crate::engine::Engine;
@@ -256,21 +257,38 @@ fn load_certificates(keys: &Keys, network: &Network, data_dir: &Utf8Path) -> Res
     // Only a new member's certificate must cover the peer IP. An existing member keeps its peer URL, which may use a
     // DNS name instead.
     let is_new_member = !data_dir.join("member").exists();
-    let configured = Certificates::load(keys, network, is_new_member).map_err(|error| {
-        let usual_hint = match error {
-            CertificateError::Refused { .. } => {
-                "issue this node's certificates from that CA with `e2d pki gencerts --hosts ADDRESS`; `e2d pki inspect` \
-                 shows the current ones"
-            }
-            CertificateError::Unusable { .. } => "check the files with `e2d pki inspect`; nothing was changed",
-        };
-        let hint = error.date_hint(keys);
-        let hint = hint.as_deref().unwrap_or(usual_hint);
-        key_failure(Code::CertificateInvalid, error.into(), hint)
-    })?;
+    let state_dir = datadir::state_dir(data_dir);
+    let open = |certificates| {
+        CertificatesInUse::open(certificates, &state_dir).map_err(|error| {
+            key_failure(Code::CertificateInvalid, error.into(), "check the files with `e2d pki inspect`")
+        })
+    };
 
-    CertificatesInUse::open(configured, &datadir::state_dir(data_dir))
-        .map_err(|error| key_failure(Code::CertificateInvalid, error.into(), "check the files with `e2d pki inspect`"))
+    let error = match Certificates::load(keys, network, is_new_member) {
+        Ok(configured) => return open(configured),
+        Err(error) => error,
+    };
+
+    // In Kubernetes, nobody watches a restart, and controllers update a certificate and its CA at different times.
+    if is_in_chart()
+        && !is_new_member
+        && let Some(copies) = Certificates::load_copies(keys, network, &state_dir)
+    {
+        return open(copies).inspect(|in_use| in_use.refuse(&error));
+    }
+    Err(invalid_certificate(error, keys))
+}
+
+fn invalid_certificate(error: CertificateError, keys: &Keys) -> Failure {
+    let usual_hint = match error {
+        CertificateError::Refused { .. } => {
+            "issue this node's certificates from that CA with `e2d pki gencerts --hosts ADDRESS`; `e2d pki inspect` \
+             shows the current ones"
+        }
+        CertificateError::Unusable { .. } => "check the files with `e2d pki inspect`; nothing was changed",
+    };
+    let hint = error.date_hint(keys);
+    key_failure(Code::CertificateInvalid, error.into(), hint.as_deref().unwrap_or(usual_hint))
 }
 
 /// Validates the etcd credentials, and creates the session for the local etcd.

@@ -56,17 +56,22 @@ impl CertificatesInUse {
     /// Rereads the configured files. If one is invalid, the previous ones all stay in use.
     pub(crate) fn reload(&self) {
         if let Err(error) = self.try_reload() {
-            let (hint, error) = (error.date_hint(&self.keys), chain(&error));
-            tracing::error!(
-                error,
-                hint,
-                reason = %Code::CertificateInvalid,
-                "failed to reload certificate; keeping the previous one"
-            );
-
-            let hint = hint.map_or_default(|hint| format!("; {hint}"));
-            self.state().refusal = Some(format!("the previous certificates stay in use: {error}{hint}"));
+            self.refuse(&error);
         }
+    }
+
+    /// Logs why the configured files are not in use, and keeps that for the status.
+    pub(crate) fn refuse(&self, error: &CertificateError) {
+        let (hint, error) = (error.date_hint(&self.keys), chain(error));
+        tracing::error!(
+            error,
+            hint,
+            reason = %Code::CertificateInvalid,
+            "failed to reload certificate; keeping the previous one"
+        );
+
+        let hint = hint.map_or_default(|hint| format!("; {hint}"));
+        self.state().refusal = Some(format!("the previous certificates stay in use: {error}{hint}"));
     }
 
     /// Rereads files that were refused. A certificate or CA can become valid without a change.
