@@ -104,7 +104,7 @@ pub fn execute(arguments: impl IntoIterator<Item = OsString>) -> Result<(), Fail
     let cli = parse(&arguments).map_err(Failure::Usage)?;
 
     match cli.command {
-        Command::Run(args) => run_daemon(&args, cli.verbose),
+        Command::Run(args) => run_daemon(&args, cli.verbose).map_err(e2d_runtime::status::pod::explain),
         Command::Agent(args) => args.execute(cli.verbose),
         Command::Status(args) => args.execute(),
         Command::Doctor(args) => args.execute(),

@@ -7,3 +7,4 @@ pub(crate) mod dns;
 pub(crate) mod ec2;
 pub mod journal;
 pub(crate) mod key_files;
+pub(crate) mod ports;

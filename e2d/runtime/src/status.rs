@@ -22,7 +22,7 @@ pub mod metrics;
 pub mod names;
 pub(crate) mod notes;
 pub mod offline;
-mod pod;
+pub mod pod;
 pub mod proof;
 pub(crate) mod redact;
 pub mod render;

@@ -29,9 +29,10 @@ pub use context::prepare_state_dir;
 
 use crate::admin;
 use crate::code::Code;
-use crate::config::{Config, MetricsTransport, Network, RunConfig};
+use crate::config::{Config, MetricsTransport, RunConfig};
 use crate::engine::Etcd as _;
 use crate::node::disk::{files, mount};
+use crate::node::ports;
 use crate::status::findings::FindingLog;
 use crate::status::http;
 use context::Context;
@@ -39,7 +40,7 @@ use e2d_terminal::exit::{Exit, Failure};
 use event::Event;
 use reconcile::{LoopExit, Reconciler};
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
 use tokio_util::task::TaskTracker;
@@ -131,7 +132,7 @@ async fn serve(config: RunConfig, signals: signals::Signals) -> Result<AfterLoop
     })?;
     // An etcd that was adopted from a previous e2d process is already listening on these ports.
     if executor.child().is_none() {
-        check_ports(&context.config.network).await?;
+        ports::wait_until_free(&context.config.network).await?;
     }
 
     let observers = observe::start(&context, &executor, &events, &tasks);
@@ -195,30 +196,6 @@ async fn wait_for_disk(config: &RunConfig, inbox: &mut mpsc::Receiver<Event>) ->
         () = mount::wait(&config.site) => None,
         after = signalled => Some(after),
     }
-}
-
-/// How long a killed etcd may hold its ports: the kernel frees its memory first.
-const PORT_TIMEOUT: Duration = Duration::from_secs(5);
-
-/// Checks that etcd's ports are free. etcd would only report a conflict after the node has joined or bootstrapped.
-async fn check_ports(network: &Network) -> Result<(), Failure> {
-    let deadline = Instant::now() + PORT_TIMEOUT;
-    let clients = network.client_listen().into_iter().map(|address| (address, "--client-addr"));
-    for (address, flag) in clients.chain([(network.peer(), "--peer-addr")]) {
-        while let Err(error) = http::listen(address).await {
-            if Instant::now() >= deadline {
-                let hint = if error.source.kind() == std::io::ErrorKind::AddrNotAvailable {
-                    let flag = if address.ip() == network.host() { "--host" } else { flag };
-                    format!("this machine does not have that address; set {flag} to one that `ip address` lists")
-                } else {
-                    format!("check that no other etcd is running, or change {flag}")
-                };
-                return Err(Failure::with_hint(Exit::TryAgain, error, hint).reason(Code::ListenFailed));
-            }
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
-    }
-    Ok(())
 }
 
 /// Starts the listeners: the admin socket, metrics, probes, and the TCP admin API if TLS is configured.

@@ -11,6 +11,7 @@ use e2d_backup::snapshot::{self, CheckError, Outcome};
 use e2d_core::base::id::{LineageId, NodeId, Nonce};
 use e2d_core::observe::OtherBackups;
 use e2d_runtime::config::SiteConfig;
+use e2d_runtime::config::mounted::is_in_chart;
 use e2d_runtime::engine::legacy_backup::{self, ImportError};
 use e2d_runtime::status::disk;
 use jiff::Timestamp;
@@ -42,7 +43,12 @@ pub(super) async fn import(
     let store = || catalog.store.describe();
     if let Some(lineage) = catalog.lineage()? {
         let error = ImportCommandError::Lineage { store: store(), lineage: lineage.lineage };
-        let hint = "set --snapshot-url to a backup store that is empty or has only Go e2d backups";
+        let hint = if is_in_chart() {
+            "a snapshot only starts a new cluster; install another release with `--set restoreFrom=upload` and an empty \
+             prefix as snapshotUrl, and import the file there"
+        } else {
+            "set --snapshot-url to a backup store that is empty or has only Go e2d backups"
+        };
         return Err(Failure::failed_with_hint(error, hint).reason(Code::StoreNotEmpty));
     }
 
@@ -112,6 +118,10 @@ fn failed(error: ImportError) -> Failure {
             let hint = "nothing was imported; give this command and every node the root password that the snapshot \
                 has, with --etcd-password-file, or set E2D_ETCD_CERT_AUTH=true";
             return Failure::failed_with_hint(error, hint).reason(CoreCode::AuthCredentialsMissing);
+        }
+        ImportError::Empty(_) => {
+            "nothing was imported; check the file's size, and give `kubectl exec` or `docker exec` the flag -i, without \
+             which they pass no input"
         }
         ImportError::Key { .. }
         | ImportError::Read { source: BackupImportError::NoKey | BackupImportError::OtherKey, .. } => {

@@ -126,6 +126,9 @@ fn restore_from_takes_a_snapshot_file_and_waits_while_it_is_missing() -> Result<
     from_stdin.start_with(0, &["--restore-from", "file:///e2d-waits-for-upload"])?;
     from_stdin
         .wait_status(0, "the missing file", |status| status["failures"].to_string().contains("waits-for-upload"))?;
+    let without_input = from_stdin.sh(0, "e2d snapshot import /dev/stdin </dev/null 2>&1 || true")?;
+    assert!(without_input.contains("/dev/stdin is empty"), "{without_input}");
+
     from_stdin.sh(0, &format!("cat {snapshot} | e2d snapshot import /dev/stdin"))?;
     from_stdin.wait_serving(0)?;
     assert_matches_fixture(&from_stdin, "old-plain")?;

@@ -14,6 +14,7 @@ mod survival;
 use crate::admin::AdminCallError;
 use crate::config::RunConfig;
 use crate::proto::StatusReply;
+use crate::status::pod;
 use crate::store::agent_store::{self, AGENT_STORE, AGENT_STORE_HINT};
 use e2d_support::error::chain;
 use serde::Serialize;
@@ -95,11 +96,16 @@ pub async fn run(config: &RunConfig, status: &Result<StatusReply, AdminCallError
     let discovered = Box::pin(ec2::run(&mut checks, config)).await;
     #[cfg(not(feature = "ec2"))]
     let discovered = Vec::new();
+    host::own_address(&mut checks, &config.network);
     host::own_name(&mut checks, &config.network).await;
     let peers = host::peers(&mut checks, config, discovered).await;
     if let Some(certificates) = certificates {
         host::certificates(&mut checks, config, &certificates, peers, status.as_ref().ok());
     }
     cluster::run(&mut checks, config, status).await;
+
+    for check in checks.0.iter_mut().filter(|check| check.status != Status::Ok) {
+        pod::extend_hint(&check.detail, &mut check.fix);
+    }
     checks.0
 }

@@ -17,7 +17,7 @@ use e2d_pki::gossip::{SecretError, load_ca_key_der};
 use jiff::Timestamp;
 use std::io;
 use std::sync::Arc;
-use tokio::io::AsyncRead;
+use tokio::io::{AsyncBufReadExt as _, AsyncRead, BufReader};
 
 /// Why a backup was not imported. Existing data is unchanged.
 #[derive(Debug, thiserror::Error)]
@@ -32,6 +32,8 @@ pub enum ImportError {
     File { path: Utf8PathBuf, source: io::Error },
     #[error("{name} is encrypted, and the CA key failed to load")]
     Key { name: String, source: SecretError },
+    #[error("{0} is empty")]
+    Empty(String),
     #[error("failed to import {name}")]
     Read { name: String, source: BackupImportError },
     #[error("{0} has etcd authentication enabled, and e2d has no etcd credentials (--etcd-password-file)")]
@@ -149,16 +151,23 @@ pub(crate) async fn open_single(access: &StoreAccess) -> Option<ImportSource> {
 /// Uploads a backup as an e2d snapshot, which is not verified yet. The database is staged in an unnamed file in
 /// `scratch`.
 pub async fn import(
-    mut input: ImportSource,
+    input: ImportSource,
     ca_key: Option<&Utf8Path>,
     auth: &EtcdAuth,
     (store, keys): (&dyn Store, &Keys),
     scratch: &Utf8Path,
 ) -> Result<StoredSnapshot, ImportError> {
-    let name = input.name;
+    let ImportSource { name, body } = input;
+    let mut body = BufReader::new(body);
+    match body.fill_buf().await {
+        Ok([]) => return Err(ImportError::Empty(name)),
+        Ok(_) => {}
+        Err(error) => return Err(ImportError::Read { name, source: BackupImportError::Source(error) }),
+    }
+
     let key = ca_key.map(load_ca_key_der).transpose();
     let usable = key.as_ref().ok().and_then(|der| der.as_ref()).map(|der| LegacyKey::from_ca_key(der));
-    let read = legacy::read(&mut *input.body, usable.as_ref(), scratch).await;
+    let read = legacy::read(&mut body, usable.as_ref(), scratch).await;
     let mut backup = match (read, key) {
         (Ok(backup), _) => backup,
         // A CA key that failed to load matters only if the backup is encrypted.

@@ -37,7 +37,9 @@ const OWN_KEY_FLAGS: &str = "--snapshot-kms-key, --snapshot-key-file or --snapsh
 
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum RestoreFromError {
-    #[error("{0} has no lineage object, so it is neither a cluster's backup store nor a replica")]
+    #[error(
+        "{0} is no snapshot file, and has no lineage object, so it is neither a cluster's backup store nor a replica"
+    )]
     NoLineage(String),
     #[error("{0} has no verified snapshot at or before the requested point")]
     NoSnapshot(String),

@@ -1,10 +1,13 @@
-//! Translates a status for the Helm chart, whose user has values and `kubectl` in place of flags and systemd.
+//! Translates the status, checks and errors for the Helm chart, whose user has values and `kubectl` in place of flags and systemd.
 
 use super::code::Code as StatusCode;
+use super::members::State;
 use crate::config::keys;
 use crate::config::mounted::is_in_chart;
 use crate::proto::StatusReply;
 use e2d_core::base::code::Code;
+use e2d_support::error::chain;
+use e2d_terminal::exit::Failure;
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
@@ -14,22 +17,41 @@ const UPLOAD_SOURCE: &str = "/e2d-waits-for-upload";
 /// The chart cuts the release's name to this length in the name of its `CronJob`.
 const CRON_JOB_PREFIX_LENGTH: usize = 46;
 
-/// The flags that have a value of their own, or that the chart decides.
-const VALUES: [(&str, &str); 14] = [
-    ("advertise-host", "clusterDomain"),
-    ("bootstrap-addrs", "clusterDomain"),
-    ("ca-cert", "tls"),
-    ("data-dir", "persistence"),
-    ("etcd-password-file", "auth.secret"),
-    ("gossip-key-file", "gossipSecret"),
-    ("gossip-pool", "fullnameOverride"),
-    ("host", "clusterDomain"),
-    ("peer-cert", "tls"),
-    ("required-cluster-size", "replicas"),
-    ("restore-from", "restoreFrom"),
-    ("server-cert", "tls"),
-    ("snapshot-key-file", "keySecret"),
-    ("snapshot-url", "snapshotUrl"),
+/// Where the chart takes a flag from.
+#[derive(Clone, Copy)]
+enum Origin {
+    Value(&'static str),
+    TlsSecret,
+    GossipSecret,
+    /// The user cannot change it, or has no reason to.
+    Chart,
+}
+
+/// Every other flag comes from the value `env`.
+const ORIGINS: [(&str, Origin); 23] = [
+    ("advertise-host", Origin::Chart),
+    ("bootstrap-addrs", Origin::Chart),
+    ("ca-cert", Origin::TlsSecret),
+    ("ca-key", Origin::Chart),
+    ("client-addr", Origin::Chart),
+    ("client-ips", Origin::Chart),
+    ("data-dir", Origin::Value("persistence")),
+    ("etcd-password-file", Origin::Value("auth.secret")),
+    ("gossip-key-file", Origin::GossipSecret),
+    ("gossip-pool", Origin::Value("fullnameOverride")),
+    ("host", Origin::Chart),
+    ("insecure", Origin::Value("tls.enabled")),
+    ("metrics-addr", Origin::Value("metrics.enabled")),
+    ("peer-addr", Origin::Chart),
+    ("peer-cert", Origin::TlsSecret),
+    ("peer-key", Origin::TlsSecret),
+    ("probe-addr", Origin::Chart),
+    ("required-cluster-size", Origin::Value("replicas")),
+    ("restore-from", Origin::Value("restoreFrom")),
+    ("server-cert", Origin::TlsSecret),
+    ("server-key", Origin::TlsSecret),
+    ("snapshot-key-file", Origin::Value("keySecret")),
+    ("snapshot-url", Origin::Value("snapshotUrl")),
 ];
 
 static POD: LazyLock<Option<Pod>> = LazyLock::new(Pod::observe);
@@ -45,6 +67,33 @@ pub(super) fn advice(reply: &StatusReply) -> Vec<String> {
     POD.as_ref().map_or_default(|pod| pod.advice(reply))
 }
 
+/// Returns the advice for members that wait for a snapshot file, if `source` is the chart's stand-in for it.
+pub(crate) fn upload_advice(source: &str) -> Option<String> {
+    POD.as_ref().filter(|_| source.contains(UPLOAD_SOURCE)).map(Pod::upload_advice)
+}
+
+/// Adds to a hint where the chart takes the flags from that the hint or its problem mention.
+pub(crate) fn extend_hint(problem: &str, hint: &mut Option<String>) {
+    let texts = [problem, hint.as_deref().unwrap_or_default()];
+    let Some(origins) = POD.as_ref().and_then(|pod| pod.origins_of_flags(&texts)) else { return };
+
+    *hint = Some(match hint.take() {
+        Some(hint) => format!("{hint}; {origins}"),
+        None => origins,
+    });
+}
+
+/// Applies [`extend_hint`] to an error that ends the daemon, which then has no status to ask for.
+#[must_use]
+pub fn explain(mut failure: Failure) -> Failure {
+    if let Failure::Other { complaints, .. } = &mut failure {
+        for report in complaints {
+            extend_hint(&chain(&*report.error), &mut report.hint);
+        }
+    }
+    failure
+}
+
 impl Pod {
     fn observe() -> Option<Self> {
         let host = std::env::var("E2D_ADVERTISE_HOST").ok().filter(|_| is_in_chart())?;
@@ -53,27 +102,40 @@ impl Pod {
 
     fn advice(&self, reply: &StatusReply) -> Vec<String> {
         let conditions = reply.waiting.iter().chain(&reply.degraded).map(|condition| &condition.message);
-        let failures = reply.failures.iter().map(|failure| &failure.message);
+        let failures = reply.failures.iter().filter(|failure| failure.retrying).map(|failure| &failure.message);
         let fixes = reply.fixes.iter().map(|fix| &fix.message);
-        let texts: Vec<&String> = conditions.chain(failures).chain(fixes).chain(&reply.advice).collect();
+        let texts = conditions.chain(failures).chain(fixes).chain(&reply.advice);
+        let texts: Vec<&str> = texts.map(String::as_str).collect();
 
         if texts.iter().any(|text| text.contains(UPLOAD_SOURCE)) {
-            let command = self.kubectl(&format!("exec -i {} -- e2d snapshot import /dev/stdin <FILE", self.label(0)));
-            return vec![format!("the members wait for your snapshot file; send it with {command}")];
+            return vec![self.upload_advice()];
         }
 
+        let is_unhealthy =
+            reply.health.as_ref().is_some_and(|health| health.reason == Code::MemberUnhealthy.to_string());
+        let is_unreachable = reply.members.iter().any(|member| State::of(member, reply) == State::Unreachable);
+
         let mut advice: Vec<String> = self.wrong_domain().filter(|_| !reply.serves).into_iter().collect();
-        if reply.health.as_ref().is_some_and(|health| health.reason == Code::MemberUnhealthy.to_string()) {
+        if reply.serves && (is_unhealthy || is_unreachable) {
             advice.push(format!(
-                "if that member's Node is permanently lost with its volume, power it off, and run `kubectl delete node \
+                "if a member's Node is permanently lost with its volume, power it off, and run `kubectl delete node \
                  NODE`, {} and {}",
                 self.kubectl("delete pvc data-POD --wait=false"),
                 self.kubectl("delete pod POD --ignore-not-found"),
             ));
         }
+        if !reply.serves && reply.waiting.iter().any(|wait| wait.reason == Code::WaitingForPeer.to_string()) {
+            let command = self.kubectl("exec POD -- e2d status");
+            advice.push(format!("if this lasts, ask the Pod that takes the next step for the cause, with {command}"));
+        }
         advice.extend(self.renewal(reply));
-        advice.extend(values_of_flags(&texts));
+        advice.extend(self.origins_of_flags(&texts));
         advice
+    }
+
+    fn upload_advice(&self) -> String {
+        let command = self.kubectl(&format!("exec -i {} -- e2d snapshot import /dev/stdin <FILE", self.label(0)));
+        format!("the members wait for your snapshot file; send it with {command}")
     }
 
     /// A Pod's certificates come from a Secret, so `e2d pki renew` cannot replace them.
@@ -81,7 +143,7 @@ impl Pod {
         let codes = [StatusCode::CertificateExpiring, StatusCode::CertificateExpired].map(|code| code.to_string());
         let is_due = reply.health.as_ref().is_some_and(|health| codes.contains(&health.reason));
 
-        let (name, _) = self.label(0).rsplit_once('-')?;
+        let name = self.stateful_set();
         let cron_job = format!("{name:.CRON_JOB_PREFIX_LENGTH$}-renew");
         is_due.then(|| {
             format!(
@@ -97,6 +159,10 @@ impl Pod {
         self.host.split('.').nth(index).unwrap_or_default()
     }
 
+    fn stateful_set(&self) -> &str {
+        self.label(0).rsplit_once('-').map_or_default(|(name, _)| name)
+    }
+
     fn kubectl(&self, arguments: &str) -> String {
         format!("`kubectl --namespace {} {arguments}`", self.label(2))
     }
@@ -110,37 +176,53 @@ impl Pod {
         (!is_right)
             .then(|| format!("this cluster's DNS domain is {domain}; upgrade with `--set clusterDomain={domain}`"))
     }
-}
 
-/// Names the chart's value for each of the daemon's flags in these texts.
-fn values_of_flags(texts: &[&String]) -> Option<String> {
-    let words =
-        texts.iter().flat_map(|text| text.split(|letter: char| !letter.is_ascii_alphanumeric() && letter != '-'));
-    let flags: BTreeSet<&str> = words.filter_map(|word| word.strip_prefix("--")).collect();
+    /// Names the origin of each of the daemon's flags in these texts.
+    fn origins_of_flags(&self, texts: &[&str]) -> Option<String> {
+        let is_separator = |letter: char| !letter.is_ascii_alphanumeric() && letter != '-';
+        let words = texts.iter().flat_map(|text| text.split(is_separator));
+        let flags: BTreeSet<&str> = words.filter_map(|word| word.strip_prefix("--")).collect();
 
-    let pairs: Vec<String> = keys::all()
-        .filter(|key| flags.contains(key.name))
-        .filter_map(|key| {
-            let own = VALUES.iter().find(|(flag, _)| *flag == key.name).map(|(_, value)| (*value).to_owned());
-            let value = own.or_else(|| Some(format!("env.{}", key.variables().next()?)))?;
-            Some(format!("--{} comes from the value {value}", key.name))
-        })
-        .collect();
-    (!pairs.is_empty()).then(|| format!("in the Helm chart, {}", pairs.join(", and ")))
+        let mut origins = Vec::new();
+        for key in keys::all().filter(|key| flags.contains(key.name)) {
+            let origin = match ORIGINS.iter().find(|(flag, _)| *flag == key.name) {
+                Some((_, origin)) => self.describe(*origin),
+                None => key.variables().next().map(|variable| format!("the value env.{variable}")),
+            };
+            origins.extend(origin.map(|origin| format!("--{} comes from {origin}", key.name)));
+        }
+        (!origins.is_empty()).then(|| format!("in the Helm chart, {}", origins.join(", and ")))
+    }
+
+    fn describe(&self, origin: Origin) -> Option<String> {
+        let name = self.stateful_set();
+        match origin {
+            Origin::Value(value) => Some(format!("the value {value}")),
+            Origin::TlsSecret => Some(format!(
+                "the Secret {name}-tls or the values tls.secret and tls.trustBundle, so correct those instead of the \
+                 Pod's files"
+            )),
+            Origin::GossipSecret => Some(format!("the Secret {name}-gossip or the value gossipSecret")),
+            Origin::Chart => None,
+        }
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::proto::Health;
+    use crate::proto::{Failure, Health};
     use crate::status::convert::condition;
 
-    fn advice(domain: &str, wait: &str) -> Vec<String> {
-        let pod = Pod {
+    fn pod(domain: &str) -> Pod {
+        Pod {
             host: "etcd-0.etcd-headless.shop.svc.cluster.local".into(),
             resolv_conf: format!("nameserver 10.96.0.10\nsearch shop.svc.{domain} svc.{domain} {domain}\n"),
-        };
-        pod.advice(&StatusReply { waiting: vec![condition("RetryBackoff", wait)], ..StatusReply::default() })
+        }
+    }
+
+    fn advice(domain: &str, wait: &str) -> Vec<String> {
+        pod(domain).advice(&StatusReply { waiting: vec![condition("RetryBackoff", wait)], ..StatusReply::default() })
     }
 
     #[test]
@@ -159,6 +241,25 @@ mod tests {
     }
 
     #[test]
+    fn no_flag_that_the_chart_sets_is_said_to_come_from_env() {
+        let template = include_str!("../../../../deploy/helm/e2d/templates/statefulset.yaml");
+        let words: BTreeSet<&str> = template.split(['"', ' ', '\n']).collect();
+
+        let set: Vec<_> = keys::all().filter(|key| key.variables().any(|name| words.contains(&*name))).collect();
+
+        assert!(set.len() > 10, "the template's variables were not found");
+        for key in set {
+            let advice = advice("cluster.local", &format!("check --{}", key.name));
+            assert!(!advice.concat().contains("the value env."), "{advice:?}");
+        }
+    }
+
+    #[test]
+    fn a_wait_for_peers_does_not_blame_a_correct_domain() {
+        assert!(advice("cluster.local", "check --bootstrap-addrs").is_empty());
+    }
+
+    #[test]
     fn an_expiring_certificate_is_renewed_with_kubectl() {
         let pod = Pod { host: "my-etcd-0.my-etcd-headless.shop.svc.cluster.local".into(), resolv_conf: String::new() };
         let health = Health { reason: "CertificateExpiring".into(), ..Health::default() };
@@ -167,6 +268,24 @@ mod tests {
         let advice = pod.advice(&reply);
 
         assert!(advice[0].contains("--from cronjob/my-etcd-renew`"), "{advice:?}");
+    }
+
+    #[test]
+    fn a_failure_that_is_over_gives_no_advice() {
+        let message = format!("--restore-from: {UPLOAD_SOURCE} does not exist");
+        let failure = Failure { message, retrying: false, ..Failure::default() };
+        let reply = StatusReply { failures: vec![failure], serves: true, ..StatusReply::default() };
+
+        assert!(pod("cluster.local").advice(&reply).is_empty());
+    }
+
+    #[test]
+    fn a_member_that_waits_for_another_says_how_to_ask_it() {
+        let waiting = vec![condition("WaitingForPeer", "node etcd-2 takes the next step")];
+
+        let advice = pod("cluster.local").advice(&StatusReply { waiting, ..StatusReply::default() });
+
+        assert!(advice[0].contains("`kubectl --namespace shop exec POD -- e2d status`"), "{advice:?}");
     }
 
     #[test]

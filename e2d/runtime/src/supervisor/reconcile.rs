@@ -89,7 +89,9 @@ impl RefusedRunError {
             }
             Refusal::ForeignStore(what) if what == agent_store::AGENT_STORE => agent_store::AGENT_STORE_HINT,
             Refusal::ForeignStore(_) => {
-                "nothing was changed; give this cluster its own --snapshot-url, or pass --lineage to take over the lineage of a cluster whose machines and keys are all lost"
+                "nothing was changed; if the store is this cluster's, put its original key back into --gossip-key-file or \
+                 --ca-key; otherwise give this cluster its own --snapshot-url, or pass --lineage to take over the lineage \
+                 of a cluster whose machines and keys are all lost"
             }
             _ => "nothing was changed",
         }

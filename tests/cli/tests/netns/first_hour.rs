@@ -107,6 +107,19 @@ fn a_node_that_cannot_start_says_why() -> Result<()> {
 
     assert_eq!(output.code, 75, "{output:#?}");
     assert!(output.stderr.contains("does not have that address; set --host"), "{output:#?}");
+    assert!(output.stderr.contains("waiting up to 5s to listen on 192.0.2.9:2379"), "{output:#?}");
+    machine.passed(&log_gate())
+}
+
+#[test]
+fn doctor_fails_for_an_address_that_the_machine_lacks() -> Result<()> {
+    let machine = Machine::new("no-address", EtcdVersion::DEFAULT)?;
+
+    let output = run_on_host(&machine, ":", "doctor --data-dir data --host 192.0.2.9 --insecure")?;
+
+    assert_eq!(output.code, 1, "{output:#?}");
+    assert!(output.stdout.contains("FAIL  address: this machine does not have the address 192.0.2.9"), "{output:#?}");
+    assert!(output.stdout.contains("set --host"), "{output:#?}");
     machine.passed(&log_gate())
 }
 

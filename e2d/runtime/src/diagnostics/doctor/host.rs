@@ -5,6 +5,7 @@ use crate::code::Code;
 use crate::config::address::SeedHost;
 use crate::config::{Network, RunConfig, etcd_path};
 use crate::node::key_files::{Certificates, keyring};
+use crate::node::ports::{self, MissingAddress};
 use crate::proto::StatusReply;
 use crate::status::certificates;
 use camino::Utf8Path;
@@ -64,6 +65,13 @@ fn gossip_key(checks: &mut Checks, network: &Network) {
     match keyring(network) {
         Ok(_) => checks.ok("gossip key", "loaded"),
         Err(error) => checks.fail("gossip key", chain(&*error), "check --ca-key or --gossip-key-file"),
+    }
+}
+
+/// Fails if etcd could not listen on its addresses.
+pub(super) fn own_address(checks: &mut Checks, network: &Network) {
+    if let Some(MissingAddress { ip, fix }) = ports::missing_address(network) {
+        checks.fail("address", format!("this machine does not have the address {ip}"), &fix);
     }
 }
 

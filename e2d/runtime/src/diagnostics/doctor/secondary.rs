@@ -5,6 +5,7 @@ use super::{Check, Checks, Status};
 use crate::config::{Replica, RestoreFrom, RunConfig, SiteConfig};
 use crate::engine::restore_from;
 use crate::engine::restore_from::origin;
+use crate::status::pod;
 use crate::store;
 use e2d_backup::lineage;
 use e2d_backup::replica::{Copier, KeyedStore, ReplicaError, Route, has_backups};
@@ -24,6 +25,8 @@ pub(super) async fn run(checks: &mut Checks, config: &RunConfig) {
     if let Some(settings) = &config.cluster.restore_from {
         if let Ok(Some(object)) = lineage::read(&*primary.store).await {
             ignored_source(checks, &primary, &object.bytes, settings).await;
+        } else if let Some(advice) = pod::upload_advice(&settings.access.url.to_string()) {
+            checks.warn("restore source", "restoreFrom is upload, and no snapshot file has been imported", &advice);
         } else if let Some(file) = Box::pin(restore_from::open_file(settings)).await {
             checks.ok("restore source", format!("{} can be opened; only the import checks its content", file.name));
         } else {

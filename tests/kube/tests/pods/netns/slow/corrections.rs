@@ -3,6 +3,7 @@
 use crate::netns::release::{GUIDE, Release, TIMEOUT, WRONG_KEY, block, start_cluster};
 use anyhow::{Context, Result, ensure};
 use e2d_testkit::{repository_path, step, wait_for, wait_for_text};
+use serde_json::json;
 
 const SNAPSHOT: &str = "e2d/backup/tests/data/old-plain/etcd.snapshot.1795339717";
 const RESTARTS: &str = ".status.containerStatuses[0].restartCount";
@@ -23,6 +24,7 @@ fn a_wrong_install_is_corrected_and_starts_from_a_file() -> Result<()> {
     step("upload", || upload(&release))?;
     step("credentials", || renew_credentials(&release))?;
     step("refusals", || check_refusals(&release))?;
+    step("alias", || check_that_an_alias_cannot_take_the_name(&release))?;
     cluster.finish()
 }
 
@@ -83,6 +85,9 @@ fn upload(release: &Release<'_>) -> Result<()> {
     release.run("kubectl rollout status statefulset/etcd --timeout=6m")?;
     release.wait_healthy(3)?;
 
+    let status = release.exec(0, "e2d status")?;
+    ensure!(!status.contains("snapshot import"), "{status}");
+
     let keys = release.exec(0, "etcdctl get '' --prefix --keys-only")?;
     ensure!(keys.lines().any(|key| !key.is_empty() && !key.starts_with("/_e2d")), "{keys}");
     Ok(())
@@ -108,6 +113,18 @@ fn check_refusals(release: &Release<'_>) -> Result<()> {
         let message = refusal(release, flags)?;
         ensure!(message.contains(expected), "{flags}: {message}");
     }
+    Ok(())
+}
+
+fn check_that_an_alias_cannot_take_the_name(release: &Release<'_>) -> Result<()> {
+    let dependency = json!({"name": "e2d", "version": "*", "alias": "other"});
+    let chart = json!({"apiVersion": "v2", "name": "app", "version": "1.0.0", "dependencies": [dependency]});
+    release.run(&format!("mkdir -p app/charts; cp -r deploy/helm/e2d app/charts; echo '{chart}' >app/Chart.yaml"))?;
+
+    let upgrade = release.run("helm upgrade etcd ./app --set other.snapshotUrl=s3://other/");
+
+    let message = format!("{:#}", upgrade.err().context("the upgrade was accepted")?);
+    ensure!(message.contains("add: --set other.fullnameOverride=etcd-other"), "{message}");
     Ok(())
 }
 

@@ -58,7 +58,10 @@ fn a_random_day_two_ends_healthy_with_every_write() -> Result<()> {
     cluster.on_all(&format!("ctr --namespace k8s.io images tag {} localhost/e2d:next", cluster.present_image()?))?;
     let release = Release::prepare(&cluster, "shop")?;
     release.run(&format!("kubectl create secret generic root --from-literal=etcd-root-password={PASSWORD}"))?;
-    release.install(&format!("{SERVICE_FLAGS} --set replicas={size},dnsCacheSeconds=1"))?;
+    release.run(
+        "head -c 32 /dev/urandom | base64 | kubectl create secret generic key --from-file backup.key=/dev/stdin",
+    )?;
+    release.install(&format!("{SERVICE_FLAGS} --set replicas={size},dnsCacheSeconds=1,keySecret=key"))?;
     step("install", || release.wait_healthy(size))?;
 
     let load = Load::start_with_password(&release, SERVICE_IP, Some(PASSWORD))?;
