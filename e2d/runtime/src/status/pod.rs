@@ -1,6 +1,7 @@
 //! Translates the status, checks and errors for the Helm chart, whose user has values and `kubectl` in place of flags and systemd.
 
 use super::code::Code as StatusCode;
+use super::full_disk;
 use super::members::State;
 use crate::config::keys;
 use crate::config::mounted::is_in_chart;
@@ -111,26 +112,39 @@ impl Pod {
             return vec![self.upload_advice()];
         }
 
+        let advice = [
+            self.wrong_domain().filter(|_| !reply.serves),
+            self.lost_node(reply),
+            self.peer_to_ask(reply),
+            larger_volumes(reply),
+            self.renewal(reply),
+            self.origins_of_flags(&texts),
+        ];
+        advice.into_iter().flatten().collect()
+    }
+
+    /// Without quorum, the new Pod could not join, and the volume may be needed for the recovery.
+    fn lost_node(&self, reply: &StatusReply) -> Option<String> {
         let is_unhealthy =
             reply.health.as_ref().is_some_and(|health| health.reason == Code::MemberUnhealthy.to_string());
         let is_unreachable = reply.members.iter().any(|member| State::of(member, reply) == State::Unreachable);
 
-        let mut advice: Vec<String> = self.wrong_domain().filter(|_| !reply.serves).into_iter().collect();
-        if reply.serves && (is_unhealthy || is_unreachable) {
-            advice.push(format!(
+        (reply.serves && (is_unhealthy || is_unreachable)).then(|| {
+            format!(
                 "if a member's Node is permanently lost with its volume, power it off, and run `kubectl delete node \
                  NODE`, {} and {}",
                 self.kubectl("delete pvc data-POD --wait=false"),
                 self.kubectl("delete pod POD --ignore-not-found"),
-            ));
-        }
-        if !reply.serves && reply.waiting.iter().any(|wait| wait.reason == Code::WaitingForPeer.to_string()) {
-            let command = self.kubectl("exec POD -- e2d status");
-            advice.push(format!("if this lasts, ask the Pod that takes the next step for the cause, with {command}"));
-        }
-        advice.extend(self.renewal(reply));
-        advice.extend(self.origins_of_flags(&texts));
-        advice
+            )
+        })
+    }
+
+    fn peer_to_ask(&self, reply: &StatusReply) -> Option<String> {
+        let waits_for_peer = reply.waiting.iter().any(|wait| wait.reason == Code::WaitingForPeer.to_string());
+        let command = self.kubectl("exec POD -- e2d status");
+
+        (waits_for_peer && !reply.serves)
+            .then(|| format!("if this lasts, ask the Pod that takes the next step for the cause, with {command}"))
     }
 
     fn upload_advice(&self) -> String {
@@ -208,11 +222,19 @@ impl Pod {
     }
 }
 
+fn larger_volumes(reply: &StatusReply) -> Option<String> {
+    let is_short = reply.degraded.iter().any(|condition| condition.reason == Code::InsufficientDiskSpace.to_string());
+
+    (is_short || full_disk::is_cause(reply))
+        .then(|| "to enlarge the volumes, upgrade with a larger persistence.size; Helm prints the steps".to_owned())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::proto::{Failure, Health};
+    use crate::proto::{Failure, Health, Member};
     use crate::status::convert::condition;
+    use crate::status::health::tests::leader;
 
     fn pod(domain: &str) -> Pod {
         Pod {
@@ -268,6 +290,25 @@ mod tests {
         let advice = pod.advice(&reply);
 
         assert!(advice[0].contains("--from cronjob/my-etcd-renew`"), "{advice:?}");
+    }
+
+    #[test]
+    fn a_lack_of_space_names_the_value_for_larger_volumes() {
+        let reply = StatusReply { degraded: vec![condition("InsufficientDiskSpace", "")], ..StatusReply::default() };
+
+        let advice = pod("cluster.local").advice(&reply);
+
+        assert!(advice[0].contains("persistence.size"), "{advice:?}");
+    }
+
+    #[test]
+    fn a_dead_member_gets_the_steps_for_a_lost_node() {
+        let mut reply = leader();
+        reply.members.push(Member { id: "dead".into(), started: true, present: Some(false), ..Member::default() });
+
+        let advice = pod("cluster.local").advice(&reply);
+
+        assert!(advice[0].contains("`kubectl delete node NODE`"), "{advice:?}");
     }
 
     #[test]
