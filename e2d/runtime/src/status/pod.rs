@@ -84,7 +84,7 @@ pub(crate) fn extend_hint(problem: &str, hint: &mut Option<String>) {
     });
 }
 
-/// Applies [`extend_hint`] to an error that ends the daemon, which then has no status to ask for.
+/// Extends the hints of an error that ends the daemon, which then has no status to ask for.
 #[must_use]
 pub fn explain(mut failure: Failure) -> Failure {
     if let Failure::Other { complaints, .. } = &mut failure {
