@@ -7,4 +7,3 @@ pub(crate) mod dns;
 pub(crate) mod ec2;
 pub mod journal;
 pub(crate) mod key_files;
-pub(crate) mod ports;
