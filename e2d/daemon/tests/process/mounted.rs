@@ -49,12 +49,12 @@ fn a_member_that_does_not_serve_exits_for_a_correction() -> Result<()> {
 fn a_member_that_does_not_serve_exits_for_a_corrected_master_key() -> Result<()> {
     let (mut cluster, _) = with_mounted_settings("mounted-key", 3)?;
     let key_file = cluster.path("backup.key");
-    write_private(&key_file, "1".repeat(64))?;
+    write_private(&key_file, "5fee57cfb3c184e6c489c45897ff0754684accf6376e1bfac280f74c5e1b4a30")?;
     cluster.set_env("E2D_SNAPSHOT_KEY_FILE", key_file.as_str());
     cluster.start(0)?;
     cluster.wait_status(0, "the node to wait for its peers", |status| status["serves"] == false)?;
 
-    fs_err::write(&key_file, "2".repeat(64))?;
+    fs_err::write(&key_file, "03a4b1e5c47f082cafb1e6736fcca4864570ff79854c984c6e481c3bfc75eef5")?;
 
     ensure!(cluster.wait_exit(0)? == Some(0), "{}", cluster.log(0)?);
     cluster.finish(&base_log_gate())
