@@ -66,7 +66,7 @@ pub(crate) struct StoredCheck {
 pub struct Examined {
     pub outcome: Outcome,
     /// The checksum of a sound snapshot's keys.
-    pub(crate) checksum: Option<Checksum>,
+    pub checksum: Option<Checksum>,
 }
 
 impl From<Outcome> for Examined {

@@ -11,7 +11,7 @@ use camino::{Utf8Path, Utf8PathBuf};
 use e2d_backup::catalogue::{self, Contents};
 use e2d_backup::delta;
 use e2d_backup::keys::{FileKey, Keys};
-use e2d_backup::snapshot::{self, Outcome};
+use e2d_backup::snapshot::{self, Compression, Outcome, SnapshotForm, SnapshotMetadata};
 use e2d_backup::store::{DirectoryStore, RootPolicy, Store};
 use e2d_core::base::id::{Digest, Revision};
 use e2d_testkit::{
@@ -428,6 +428,46 @@ fn disk_loss_before_the_final_snapshot_loses_nothing() -> Result<()> {
     ensure!(progress.contains("submitting the resume request") && progress.contains("note: epoch "), "{progress}");
     ensure!(result.lines().count() == 1 && result.contains("is live and serving"), "{result}");
     harness.assert_no_loss()?;
+    harness.finish(&base_log_gate())
+}
+
+/// etcd can accept writes between the status that names a snapshot and the start of its stream.
+#[tokio::test(flavor = "multi_thread")]
+async fn an_unverified_snapshot_with_later_writes_than_its_name_stays_in_the_history() -> Result<()> {
+    let mut harness = Harness::new("later_writes", &[])?;
+    harness.start()?;
+    harness.run_until(After("PUT archive.manifest"), |_| Ok(()))?;
+    harness.write()?;
+    let later_file = harness.cluster.path("later.db");
+    harness.cluster.etcdctl(0, &["snapshot", "save", later_file.as_str()])?;
+    harness.crash()?;
+
+    let first = harness.contents().await?.archives.pop().context("no snapshot")?.archive.manifest;
+    fs_err::remove_dir_all(harness.cluster.path("store/archives"))?;
+    let metadata = SnapshotMetadata {
+        lineage: first.lineage,
+        epoch: first.epoch,
+        nonce: first.nonce,
+        cluster_id: first.cluster_id,
+        member_id: first.member_id,
+        node_id: first.node_id,
+        etcd_version: first.etcd_version,
+        revision: first.revision,
+        raft_term: first.raft_term,
+        raft_index: first.raft_index,
+        sealed: false,
+        created_at: first.created_at,
+    };
+    let (store, mut later) = (harness.store(), tokio::fs::File::open(later_file).await?);
+    let (form, compression) = (SnapshotForm::WithDigest, Compression::default());
+    let written = snapshot::write(&*store, &harness.keys, &metadata, form, compression, &mut later).await?;
+
+    harness.start_unblocked()?;
+    harness.cluster.wait_first_snapshot(0)?;
+
+    let contents = harness.contents().await?;
+    let listed = contents.find(written.id).context("the snapshot has left the live history")?;
+    ensure!(listed.revision() > first.revision, "the snapshot has no later write, or is not verified");
     harness.finish(&base_log_gate())
 }
 

@@ -1,5 +1,6 @@
 //! Compares etcd with the last backup, and begins branches, as `e2d_core::plan::schedule` decides.
 
+use super::yielding::Job;
 use super::{Engine, Etcd};
 use e2d_backup::branches;
 use e2d_backup::checksum::Checksum;
@@ -12,7 +13,7 @@ use e2d_core::observe::{BackupComparison, Finding, StoredBranches, World};
 use e2d_core::protocol::branches::own;
 use e2d_core::state::branches::BranchId;
 use e2d_core::state::local_state::Membership;
-use e2d_etcd::client::{Consistency, Kind};
+use e2d_etcd::client::{Client, Consistency, Kind};
 use e2d_support::error::chain;
 use std::time::Duration;
 use tokio::time::timeout;
@@ -47,9 +48,14 @@ impl Engine {
         let mut follower = self.checksums.follow().await;
         follower.clear();
 
-        let mut last = self.last_backup(&membership).await?;
+        let mut listed = self.last_backup(&membership).await?;
         let mut repeats = 0;
         let comparison = loop {
+            let mut last = listed.clone();
+            if own(world).is_none() {
+                self.correct_by_content(&mut last, &membership, &client).await;
+            }
+
             // This read follows the listing, so a backup beyond it is not of this history.
             let local = client.revision(Consistency::Linearizable).await.map_err(|error| chain(&error))?;
 
@@ -63,15 +69,15 @@ impl Engine {
             }
 
             // A new branch would cut off what was uploaded during the scan, which may be an original's writes.
-            let comparison = judge(last.clone(), local, checksum);
+            let comparison = judge(last, local, checksum);
             let begins_branch =
                 own(world).is_none() && matches!(comparison.finding, Finding::Equal(_) | Finding::Unknown(_));
             if !begins_branch || repeats == MAX_REPEATS {
                 break comparison;
             }
 
-            let compared = std::mem::replace(&mut last, self.last_backup(&membership).await?);
-            if compared == last {
+            let compared = std::mem::replace(&mut listed, self.last_backup(&membership).await?);
+            if compared == listed {
                 break comparison;
             }
             repeats += 1;
@@ -82,6 +88,21 @@ impl Engine {
             self.checksums.release_index();
         }
         Ok(comparison)
+    }
+
+    /// An unverified snapshot states no checksum, and can have later writes than its name says. A branch that began at
+    /// the named revision would cut that snapshot off.
+    async fn correct_by_content(&self, last: &mut LastBackup, membership: &Membership, client: &Client) {
+        if last.revision.is_none() || last.checksum.is_some() {
+            return;
+        }
+
+        let examined = Job::Snapshot.run(Some(client.clone()), Box::pin(self.examine_unverified(membership))).await;
+        if let Some((revision, checksum)) = examined
+            && Some(revision) >= last.revision
+        {
+            (last.revision, last.checksum) = (Some(revision), Some(checksum));
+        }
     }
 
     pub(crate) async fn last_backup(&self, membership: &Membership) -> Result<LastBackup, String> {

@@ -4,11 +4,12 @@ use super::yielding::Job;
 use super::{Engine, Etcd, allocator};
 use crate::admin::request::SnapshotReceipt;
 use e2d_backup::catalogue::{self, DamagedSnapshot, ListedSnapshot};
+use e2d_backup::checksum::Checksum;
 use e2d_backup::keys::Keys;
 use e2d_backup::snapshot::{self, Compression, Manifest, SnapshotForm, SnapshotMetadata, SnapshotName, StoredSnapshot};
 use e2d_backup::store::Store;
 use e2d_core::base::code::Code as CoreCode;
-use e2d_core::base::id::{NodeId, Nonce, SnapshotId};
+use e2d_core::base::id::{NodeId, Nonce, Revision, SnapshotId};
 use e2d_core::decision::action::Kind;
 use e2d_core::observe::World;
 use e2d_core::state::local_state::Membership;
@@ -127,6 +128,23 @@ impl Engine {
         }
     }
 
+    /// Returns the revision and checksum of the newest snapshot's content, if it is unverified and can be read. Writes
+    /// nothing to the store, because this node may be a copy.
+    pub(super) async fn examine_unverified(&self, membership: &Membership) -> Option<(Revision, Checksum)> {
+        let store = &*self.store;
+        let (unverified, _) = find_unverified(store, &self.keys, membership).await.ok()?;
+        let snapshot = unverified?;
+
+        let examine = Box::pin(snapshot::examine(store, &self.keys, &snapshot, &self.scratch_dir));
+        let examined = tokio::time::timeout(read_timeout(store, &snapshot), examine).await;
+        allocator::release_free_pages();
+
+        // The verification that follows reports any failure.
+        let examined = examined.ok()?.ok()?;
+        let snapshot::Outcome::Sound(found) = examined.outcome else { return None };
+        Some((found.revision, examined.checksum?))
+    }
+
     /// Reads a snapshot back, and stores the verification result.
     pub(crate) async fn verify(
         &self,
@@ -141,14 +159,18 @@ impl Engine {
     }
 }
 
+/// Allows for the download, plus decompressing and reading at 1 MiB/s.
+fn read_timeout(store: &dyn Store, snapshot: &StoredSnapshot) -> Duration {
+    let Manifest { stored, plain, .. } = &snapshot.manifest;
+    store.patience(stored.size_bytes) + Duration::from_secs(plain.size_bytes >> 20)
+}
+
 async fn await_check(
     store: &dyn Store,
     snapshot: &StoredSnapshot,
     check: impl Future<Output = Result<snapshot::Check, snapshot::CheckError>>,
 ) -> Result<SnapshotReceipt, VerifyError> {
-    // Allow for the download, plus decompressing and reading at 1 MiB/s.
-    let Manifest { stored, plain, .. } = &snapshot.manifest;
-    let timeout = store.patience(stored.size_bytes) + Duration::from_secs(plain.size_bytes >> 20);
+    let timeout = read_timeout(store, snapshot);
     let checked = tokio::time::timeout(timeout, check).await;
     allocator::release_free_pages();
 
