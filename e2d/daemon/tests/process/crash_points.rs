@@ -8,6 +8,7 @@
 use crate::fixture::{Cluster, WAIT_TIMEOUT, base_log_gate};
 use anyhow::{Context as _, Result, ensure};
 use camino::{Utf8Path, Utf8PathBuf};
+use e2d_aws::{AwsOptions, Bucket, S3Store};
 use e2d_backup::catalogue::{self, Contents};
 use e2d_backup::delta;
 use e2d_backup::keys::{FileKey, Keys};
@@ -15,8 +16,8 @@ use e2d_backup::snapshot::{self, Compression, Outcome, SnapshotForm, SnapshotMet
 use e2d_backup::store::{DirectoryStore, RootPolicy, Store};
 use e2d_core::base::id::{Digest, Revision};
 use e2d_testkit::{
-    EtcdVersion, LogGate, Process, Proxy, ProxyAction, ProxyBarrier, Signal, is_waiting, send_signal, wait_for,
-    wait_for_async, write_private,
+    EtcdVersion, LogGate, Process, Proxy, ProxyAction, ProxyBarrier, S3Server, Signal, is_waiting, send_signal,
+    wait_for, wait_for_async, write_private,
 };
 use serde_json::Value;
 use std::collections::BTreeSet;
@@ -265,6 +266,13 @@ impl Harness {
         Arc::new(DirectoryStore::new(self.cluster.path("store"), RootPolicy::MustExist))
     }
 
+    /// Returns the store for writing. The S3 server has no `ETag` for a file that was put into its directory.
+    fn bucket(&self) -> Result<S3Store> {
+        let key = Some((S3Server::KEY.to_owned(), S3Server::SECRET.into()));
+        let options = AwsOptions { endpoint: Some(self.proxy.endpoint()), key, session: None };
+        Ok(S3Store::new(Bucket::new(S3Server::BUCKET)?, options))
+    }
+
     /// Lists the store, and checks that every listed snapshot passes verification.
     async fn contents(&self) -> Result<Contents> {
         let store = self.store();
@@ -458,9 +466,10 @@ async fn an_unverified_snapshot_with_later_writes_than_its_name_stays_in_the_his
         sealed: false,
         created_at: first.created_at,
     };
-    let (store, mut later) = (harness.store(), tokio::fs::File::open(later_file).await?);
+    harness.unblock_store();
+    let (store, mut later) = (harness.bucket()?, tokio::fs::File::open(later_file).await?);
     let (form, compression) = (SnapshotForm::WithDigest, Compression::default());
-    let written = snapshot::write(&*store, &harness.keys, &metadata, form, compression, &mut later).await?;
+    let written = snapshot::write(&store, &harness.keys, &metadata, form, compression, &mut later).await?;
 
     harness.start_unblocked()?;
     harness.cluster.wait_first_snapshot(0)?;
