@@ -125,6 +125,7 @@ spec:
             {{- if .Values.metrics.enabled }}
             - {name: metrics, containerPort: 7982}
             {{- end }}
+          # When a cluster has grown, this Pod's turn can come before `e2d resize` has returned in it.
           # A peer that has just moved may be reachable only for some members, so quorum still needs this one.
           lifecycle:
             preStop:
@@ -133,6 +134,7 @@ spec:
                   - sh
                   - -c
                   - |
+                    for _ in 1 2 3 4 5 6; do ! ps -o args | grep -q '^e2d resize' || sleep 5; done
                     case $E2D_HOST in *:*) host=[$E2D_HOST] ;; *) host=$E2D_HOST ;; esac
                     stable=$(wget -q -Y off -T 2 -O - "http://$host:7979/peers-stable-seconds") || exit 0
                     left=$(({{ int .Values.dnsCacheSeconds }} - stable))

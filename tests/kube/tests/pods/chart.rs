@@ -195,9 +195,21 @@ fn restarts_are_spaced_out_by_a_hook() -> Result<()> {
     Ok(())
 }
 
+#[test]
+fn a_running_resize_delays_a_restart_by_at_most_30_seconds() -> Result<()> {
+    let manifest = Manifest::render(&json!({}))?;
+    let command = &manifest.pod()["containers"][0]["lifecycle"]["preStop"]["exec"]["command"];
+    let hook = command[2].as_str().context("the hook has no script")?;
+
+    let slept = seconds_slept(&format!("ps() {{ echo 'e2d resize 5 --yes'; }}; {hook}"), "false")?;
+
+    assert_eq!(slept.lines().map(str::parse::<u32>).sum::<Result<u32, _>>()?, 30);
+    Ok(())
+}
+
 /// Runs the hook with a shell command in place of its request to e2d.
 fn seconds_slept(hook: &str, response: &str) -> Result<String> {
-    let script = format!("wget() {{ {response}; }}; sleep() {{ echo \"$1\"; }}; {hook}");
+    let script = format!("ps() {{ echo 'e2d run'; }}; wget() {{ {response}; }}; sleep() {{ echo \"$1\"; }}; {hook}");
     Ok(run_command(Command::new("sh").args(["-c", &script]))?.trim().to_owned())
 }
 
