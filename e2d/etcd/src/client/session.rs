@@ -18,6 +18,10 @@ use tower::{BoxError, ServiceExt as _, service_fn};
 /// The delay after rejected credentials. Each attempt costs etcd a bcrypt hash.
 const RETRY_DELAY: Duration = Duration::from_secs(3);
 
+/// On a machine that is short of CPU, the hash takes far longer than any other call. Giving up would waste it, and the
+/// next attempt would add another.
+const PASSWORD_TIMEOUT: Duration = Duration::from_secs(30);
+
 /// How a session authenticates to etcd.
 pub enum Login {
     /// Logs in with the first password that etcd accepts. The passwords are reloaded at each login, so that they can be
@@ -155,7 +159,7 @@ impl Client {
         let mut last = self.denied("no password is configured");
         for Credentials { user, password } in candidates {
             let reply = auth.authenticate(user, password.expose_secret().to_owned());
-            match self.timed(self.login_call(), reply).await {
+            match self.with_timeout(PASSWORD_TIMEOUT).timed(self.login_call(), reply).await {
                 Err(error) if error.kind == Kind::AuthRequired => last = error,
                 reply => return self.grant(reply?.token()),
             }

@@ -5,6 +5,7 @@ use e2d_core::base::id::Revision;
 use e2d_etcd::client::{Consistency, Credentials, Login, Session};
 use e2d_etcd::launch::Extra;
 use e2d_etcd::version::Minor;
+use rustix::process::{Pid, Signal, kill_process};
 use std::time::Duration;
 
 on_each_version!(a_session_survives_token_expiry_and_auth_changes);
@@ -33,6 +34,32 @@ async fn a_session_survives_token_expiry_and_auth_changes(binaries: Binaries) {
     raw.auth_disable().await.unwrap();
     assert_eq!(client.revision(Consistency::Linearizable).await.unwrap(), Revision(2));
     assert!(!client.is_auth_enabled().await.unwrap());
+}
+
+#[tokio::test]
+async fn a_login_that_takes_longer_than_a_call_is_not_given_up() {
+    let mut node = Node::new(&Binaries::of(Minor::V3_6).await, "slow-login");
+    let anonymous = node.serve().await;
+    let mut raw = anonymous.raw();
+    raw.user_add("root", "secret", None).await.unwrap();
+    raw.user_grant_role("root", "root").await.unwrap();
+    raw.auth_enable().await.unwrap();
+
+    // Each login loads the password, so each finds etcd frozen for longer than the client's timeout.
+    let etcd = Pid::from_raw(node.child().pid()).unwrap();
+    let load_password = move || {
+        kill_process(etcd, Signal::STOP).unwrap();
+        std::thread::spawn(move || {
+            std::thread::sleep(Duration::from_secs(6));
+            kill_process(etcd, Signal::CONT)
+        });
+        Ok(vec![Credentials { user: "root".into(), password: "secret".into() }])
+    };
+    let session = Session::new(Login::Passwords(Box::new(load_password)));
+    let client = anonymous.with_session(Some(session)).await.unwrap();
+
+    let read = async || client.revision(Consistency::Linearizable).await.map_err(|error| error.to_string());
+    assert_eq!(until("a read with the token", read).await, Revision(1));
 }
 
 /// Returns how many watch responses etcd has sent.
