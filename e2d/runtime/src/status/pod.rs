@@ -70,7 +70,7 @@ pub(super) fn advice(reply: &StatusReply) -> Vec<String> {
 
 /// Returns the advice for members that wait for a snapshot file, if `source` is the chart's stand-in for it.
 pub(crate) fn upload_advice(source: &str) -> Option<String> {
-    POD.as_ref().filter(|_| source.contains(UPLOAD_SOURCE)).map(Pod::upload_advice)
+    POD.as_ref()?.upload_advice(source)
 }
 
 /// Adds to a hint where the chart takes the flags from that the hint or its problem mention.
@@ -108,10 +108,6 @@ impl Pod {
         let texts = conditions.chain(failures).chain(fixes).chain(&reply.advice);
         let texts: Vec<&str> = texts.map(String::as_str).collect();
 
-        if texts.iter().any(|text| text.contains(UPLOAD_SOURCE)) {
-            return vec![self.upload_advice()];
-        }
-
         let advice = [
             self.wrong_domain().filter(|_| !reply.serves),
             self.lost_node(reply),
@@ -147,9 +143,11 @@ impl Pod {
             .then(|| format!("if this lasts, ask the Pod that takes the next step for the cause, with {command}"))
     }
 
-    fn upload_advice(&self) -> String {
+    fn upload_advice(&self, source: &str) -> Option<String> {
         let command = self.kubectl(&format!("exec -i {} -- e2d snapshot import /dev/stdin <FILE", self.label(0)));
-        format!("the members wait for your snapshot file; send it with {command}")
+        source
+            .contains(UPLOAD_SOURCE)
+            .then(|| format!("the members wait for your snapshot file; send it with {command}"))
     }
 
     /// A Pod's certificates come from a Secret, so `e2d pki renew` cannot replace them.
@@ -313,7 +311,7 @@ mod tests {
 
     #[test]
     fn a_failure_that_is_over_gives_no_advice() {
-        let message = format!("--restore-from: {UPLOAD_SOURCE} does not exist");
+        let message = "--restore-from: the file does not exist".to_owned();
         let failure = Failure { message, retrying: false, ..Failure::default() };
         let reply = StatusReply { failures: vec![failure], serves: true, ..StatusReply::default() };
 
@@ -331,8 +329,11 @@ mod tests {
 
     #[test]
     fn members_that_wait_for_an_upload_print_its_command() {
-        let advice = advice("cluster.local", &format!("--restore-from: {UPLOAD_SOURCE} does not exist"));
+        let pod = pod("cluster.local");
 
-        assert!(advice[0].contains("`kubectl --namespace shop exec -i etcd-0 -- e2d snapshot import"), "{advice:?}");
+        let advice = pod.upload_advice("file:///e2d-waits-for-upload").unwrap();
+
+        assert!(advice.contains("`kubectl --namespace shop exec -i etcd-0 -- e2d snapshot import"), "{advice}");
+        assert_eq!(pod.upload_advice("s3://bucket/old.db"), None);
     }
 }

@@ -5,6 +5,7 @@ use crate::code::Code;
 use crate::engine::legacy_backup;
 use crate::engine::restore_from;
 use crate::node::auth;
+use crate::status::pod;
 use crate::supervisor::event::Outcome;
 use e2d_core::observe::World;
 use e2d_support::error::chain;
@@ -32,6 +33,10 @@ impl Executor {
         let node = world.node().ok_or("this node has no ID yet")?;
 
         let source = self.context.config.cluster.restore_from.as_ref();
+        if let Some(advice) = source.and_then(|settings| pod::upload_advice(&settings.access.url.to_string())) {
+            return Err(advice);
+        }
+
         let file = match source {
             Some(settings) => restore_from::open_file(settings).await,
             None => Some(legacy_backup::open_newest(&site.store, &site.aws).await.map_err(|error| chain(&error))?),

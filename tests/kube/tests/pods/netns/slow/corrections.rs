@@ -81,6 +81,10 @@ fn upload(release: &Release<'_>) -> Result<()> {
     wait_for_status(release, "snapshot import /dev/stdin")?;
     ensure!(release.ready_pods()? == 0, "an empty cluster has started");
 
+    let status = release.run("kubectl exec etcd-0 -- e2d status || true")?;
+    ensure!(status.contains("wait for your snapshot file"), "{status}");
+    ensure!(!status.contains("e2d-waits-for-upload"), "{status}");
+
     release.run(block(GUIDE, "snapshot import")?)?;
     release.run("kubectl rollout status statefulset/etcd --timeout=6m")?;
     release.wait_healthy(3)?;
