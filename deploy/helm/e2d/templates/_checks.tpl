@@ -19,8 +19,8 @@
   {{- if kindIs "slice" .env }}
     {{- fail "env maps names to values, as in `env: {NAME: value}`; put a list into extraEnv" }}
   {{- end }}
-  {{- if not (regexMatch "^[0-9.]+[MGT]i?$" .persistence.size) }}
-    {{- fail "persistence.size must be a Kubernetes quantity, such as 8Gi" }}
+  {{- if not (regexMatch "^[0-9.]+[MGT]i?$" (toString .persistence.size)) }}
+    {{- fail "persistence.size must be a Kubernetes quantity with a unit, such as 8Gi" }}
   {{- end }}
 
   {{- /* The value may be the key or the password itself, so the error omits it. A schema's error would not. */}}

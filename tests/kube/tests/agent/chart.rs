@@ -260,17 +260,20 @@ fn the_notes_warn_only_about_values_that_are_probably_wrong() -> Result<()> {
     let file_store = "--set=snapshotUrl=file:///mnt/backups/";
     let mount = r#"--set-json=extraVolumeMounts=[{"name": "backups", "mountPath": "/mnt"}]"#;
     let service = "--set=etcd.endpoints=http://etcd:2379";
+    let cluster_dns = "--set=dnsPolicy=ClusterFirstWithHostNet";
+    let workers = r#"--set-json=nodeSelector={"node-role.kubernetes.io/control-plane": null, "e2d-agent": "true"}"#;
 
-    let cases: [(&[&str], Option<&str>); 10] = [
+    let cases: [(&[&str], Option<&str>); 11] = [
         (&[], None),
         (&[file_store], Some("on none of the Pods' volumes")),
         (&[file_store, mount], None),
         (&["--set=image=localhost/e2d:1"], Some("no registry serves")),
         (&["--set=env.AWS_SECRET_ACCESS_KEY=abc"], Some("in plain text")),
         (&["--set=env.AWS_REGION=eu-west-1"], None),
-        (&[service], Some("dnsPolicy=ClusterFirstWithHostNet")),
-        (&["--set=etcd.endpoints=https://etcd.shop.svc.cluster.local:2379"], Some("dnsPolicy=")),
-        (&[service, "--set=dnsPolicy=ClusterFirstWithHostNet"], None),
+        (&[service, workers], Some("dnsPolicy=ClusterFirstWithHostNet")),
+        (&["--set=etcd.endpoints=https://etcd.shop.svc.cluster.local:2379", workers], Some("dnsPolicy=")),
+        (&[service, cluster_dns], Some("only on control plane nodes")),
+        (&[service, cluster_dns, workers], None),
         (&["--set=etcd.endpoints={https://localhost:2379,https://etcd.example.com:2379}"], None),
     ];
     for (values, expected) in cases {

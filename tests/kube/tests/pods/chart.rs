@@ -88,6 +88,7 @@ fn bad_values_fail_with_their_cause() -> Result<()> {
         (json!({"image": {"repository": "e2d"}}), "image=REPOSITORY:TAG"),
         (json!({"env": [{"name": "A", "value": "b"}]}), "extraEnv"),
         (json!({"persistence": {"size": "8GB"}}), "8Gi"),
+        (json!({"persistence": {"size": 20}}), "8Gi"),
         (json!({"fullnameOverride": "a".repeat(53)}), "at most 52"),
         (json!({"tls": {"secret": "a", "issuerRef": {"name": "b"}}}), "not both"),
         (json!({"tls": {"secret": "a", "enabled": false}}), "tls.enabled=true"),
