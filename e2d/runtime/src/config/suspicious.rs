@@ -111,8 +111,10 @@ pub(super) fn missing_aws_secret(environment: &[(OsString, OsString)]) -> Option
 pub(super) fn etcd_variable(name: &OsStr) -> Option<Warning> {
     let name = name.to_str()?;
 
-    // Kubernetes sets other `ETCD_` variables for a Service named etcd.
-    let hint = match name.strip_prefix("ETCD_")? {
+    // Kubernetes sets these for each Service whose name begins with etcd.
+    let is_service_link = name.contains("_SERVICE_") || name.contains("_PORT");
+
+    let hint = match name.strip_prefix("ETCD_").filter(|_| !is_service_link)? {
         "DATA_DIR" => "use E2D_DATA_DIR",
         "NAME" => "use E2D_NAME",
         "LISTEN_CLIENT_URLS" | "ADVERTISE_CLIENT_URLS" => "use E2D_CLIENT_ADDR and E2D_HOST",
@@ -120,8 +122,34 @@ pub(super) fn etcd_variable(name: &OsStr) -> Option<Warning> {
         "INITIAL_CLUSTER" => "use E2D_REQUIRED_CLUSTER_SIZE and E2D_BOOTSTRAP_ADDRS",
         "CERT_FILE" | "KEY_FILE" | "TRUSTED_CA_FILE" => "use E2D_SERVER_CERT, E2D_SERVER_KEY and E2D_CA_CERT",
         "QUOTA_BACKEND_BYTES" => "use E2D_ETCD_QUOTA_BYTES",
-        "AUTO_COMPACTION_RETENTION" => "use E2D_ETCD_COMPACTION",
-        _ => return None,
+        "HEARTBEAT_INTERVAL" | "ELECTION_TIMEOUT" => "use E2D_ETCD_HEARTBEAT_MS and E2D_ETCD_ELECTION_MS",
+        "PEER_CERT_FILE" | "PEER_KEY_FILE" | "PEER_TRUSTED_CA_FILE" => {
+            "use E2D_PEER_CERT, E2D_PEER_KEY and E2D_CA_CERT"
+        }
+        "AUTO_COMPACTION_MODE" | "AUTO_COMPACTION_RETENTION" => "use E2D_ETCD_COMPACTION",
+        "ROOT_PASSWORD" | "ROOT_PASSWORD_FILE" => {
+            "it does not turn authentication on; set E2D_ETCD_PASSWORD_FILE on every node, and then run `etcdctl user \
+             add root`, `etcdctl user grant-role root root` and `etcdctl auth enable`; in the Helm chart, set auth.secret"
+        }
+        // The Pulumi module's environment file has these for its own scripts.
+        "CA" | "CA_KEY" => return None,
+        _ => "remove it; pass a flag that e2d does not manage with E2D_ETCD_ARG, as in E2D_ETCD_ARG=max-txn-ops=256",
     };
     Some(Warning { message: format!("variable {name} is ignored"), hint: hint.into() })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_variable_of_etcd_gets_a_warning_but_no_service_link() {
+        let hint = |name: &str| etcd_variable(name.as_ref()).map(|warning| warning.hint);
+
+        assert!(hint("ETCD_ROOT_PASSWORD").unwrap().contains("does not turn authentication on"));
+        assert!(hint("ETCD_SNAPSHOT_COUNT").unwrap().contains("E2D_ETCD_ARG"));
+        for name in ["ETCD_PORT", "ETCD_PORT_2379_TCP", "ETCD_HEADLESS_SERVICE_HOST", "ETCDCTL_API"] {
+            assert_eq!(hint(name), None, "{name}");
+        }
+    }
 }
