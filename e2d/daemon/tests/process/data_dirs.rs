@@ -33,6 +33,21 @@ fn foreign_directory_is_refused_and_untouched() -> Result<()> {
     cluster.finish(&base_log_gate())
 }
 
+#[test]
+fn a_directory_above_or_below_etcds_data_names_the_right_one() -> Result<()> {
+    let mut cluster = Cluster::new("nearby", EtcdVersion::V3_6, 1)?;
+    let (given, etcd) = (cluster.data_dir(0), cluster.data_dir(0).join("etcd"));
+    fs_err::create_dir_all(etcd.join("member/wal"))?;
+    fs_err::write(etcd.join("member/wal/0000000000000000-0000000000000000.wal"), "log")?;
+    assert_refused(&mut cluster, &format!("etcd's data is in {etcd},"))?;
+
+    let moved = cluster.path("moved");
+    fs_err::rename(&etcd, &moved)?;
+    fs_err::remove_dir(&given)?;
+    std::os::unix::fs::symlink(moved.join("member"), &given)?;
+    assert_refused(&mut cluster, &format!("etcd's data is in {moved},"))
+}
+
 fn assert_refused(cluster: &mut Cluster, why: &str) -> Result<()> {
     let before = dir_state(&cluster.data_dir(0))?;
     let (code, log) = cluster.run_until_exit(&[])?;

@@ -7,7 +7,7 @@ pub mod retention;
 pub(crate) mod scratch;
 
 use crate::config::store::Location;
-use camino::Utf8Path;
+use camino::{Utf8DirEntry, Utf8Path, Utf8PathBuf};
 use e2d_etcd::datadir::{self, Contents, InspectError};
 
 /// etcd's database, in the data directory.
@@ -31,6 +31,18 @@ pub(crate) fn foreign_owner(contents: &Contents) -> Option<String> {
         }
         _ => None,
     }
+}
+
+/// Finds the data directory that was probably meant: the one whose `member` directory this is, or one directly inside.
+pub(crate) fn nearby_data_dir(given: &Utf8Path) -> Option<Utf8PathBuf> {
+    let given = given.canonicalize_utf8().ok()?;
+    if given.file_name() == Some("member") && given.join("wal").is_dir() {
+        return given.parent().map(Utf8Path::to_owned);
+    }
+
+    let children = given.read_dir_utf8().ok()?.flatten().map(Utf8DirEntry::into_path);
+    let mut data_dirs: Vec<_> = children.filter(|child| child.join("member/wal").is_dir()).collect();
+    data_dirs.pop().filter(|_| data_dirs.is_empty())
 }
 
 /// Inspects a data directory, ignoring a backup store inside it.

@@ -8,7 +8,7 @@ use crate::config::{Keys, Network, RunConfig, Security, SiteConfig, etcd_path};
 use crate::engine::Engine;
 use crate::engine::replica::Replicator;
 use crate::node::disk::scratch::{self, DRILL_DIR};
-use crate::node::disk::{RESTORED_DATABASE, SCRATCH, foreign_owner, retention, store_dir};
+use crate::node::disk::{RESTORED_DATABASE, SCRATCH, foreign_owner, nearby_data_dir, retention, store_dir};
 use crate::node::key_files::{self, CertificateError, Certificates, CertificatesInUse, staged};
 use crate::status::degraded::Degraded;
 use crate::status::proof::Proof;
@@ -91,7 +91,7 @@ impl Context {
             permanent_failure(
                 Code::EtcdArgRejected,
                 error.into(),
-                "check --etcd-arg against `etcd --help`; nothing was changed",
+                "check --etcd-arg against `etcd --help`, and repeat it for each flag; nothing was changed",
             )
         })?;
 
@@ -479,7 +479,10 @@ pub fn prepare_state_dir(data_dir: &Utf8Path, store: Option<&Utf8Path>) -> Resul
                 "if --data-dir is right, run e2d as uid {uid}, or `chown -R {}` the directory; nothing was changed",
                 rustix::process::getuid().as_raw()
             ),
-            _ => "choose another directory with --data-dir; nothing was changed".to_owned(),
+            _ => match nearby_data_dir(data_dir) {
+                Some(found) => format!("etcd's data is in {found}, so set --data-dir to that; nothing was changed"),
+                None => "choose another directory with --data-dir; nothing was changed".to_owned(),
+            },
         };
         return Err(permanent_failure(CoreCode::DataDirWrongOwner, error.into(), hint.as_str()));
     }
