@@ -95,7 +95,7 @@ pub enum KeyMaterialError {
     TooShort(usize),
     #[error("key is not random (only {0} distinct byte values); generate one with `openssl rand -base64 32`")]
     NotRandom(usize),
-    #[error("expected random bytes, found PEM; pass a CA private key with --ca-key instead")]
+    #[error("expected random bytes, found PEM, as in an SSH or TLS key; generate one with `openssl rand -base64 32`")]
     Pem,
 }
 

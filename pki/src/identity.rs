@@ -126,6 +126,10 @@ impl Identity {
         let paths = Paths { certificate: files.certificate.clone(), key: files.key.clone() };
         let pair = pair::read(&paths, pair::key_matches)?;
 
+        // Parse first: a certificate that was passed as the key is public, and needs no other mode.
+        let key_error = |source| IdentityError::Pem { path: files.key.clone(), source };
+        let key = pem::private_key(&pair.key.bytes).map_err(key_error)?;
+
         let mut warnings = Vec::new();
         match Exposure::from_mode(pair.key.mode) {
             Exposure::World => return Err(IdentityError::Exposed { path: paths.key, mode: pair.key.mode }),
@@ -138,8 +142,6 @@ impl Identity {
             warnings.push(Warning::Interrupted { path: paths.certificate.clone() });
         }
 
-        let key_error = |source| IdentityError::Pem { path: files.key.clone(), source };
-        let key = pem::private_key(&pair.key.bytes).map_err(key_error)?;
         let signing_key = rustls::crypto::aws_lc_rs::sign::any_supported_type(&key)
             .map_err(|_| IdentityError::Key(files.key.clone()))?;
 

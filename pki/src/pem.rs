@@ -19,7 +19,7 @@ pub enum PemError {
     Damaged,
     #[error("no CERTIFICATE block found")]
     NoCertificate,
-    #[error("no private key found (expected RSA PRIVATE KEY, EC PRIVATE KEY or PRIVATE KEY)")]
+    #[error("no PRIVATE KEY block found; check that the certificate and the key are not swapped")]
     NoPrivateKey,
     #[error("more than one private key found")]
     SeveralPrivateKeys,

@@ -132,8 +132,8 @@ impl KeysError {
                  was changed"
             }
             _ => {
-                "check --snapshot-key-file and --snapshot-passphrase-file, and keep the file: the existing backups need \
-                 their key; nothing was changed"
+                "check --snapshot-key-file and --snapshot-passphrase-file, and keep any key that existing backups \
+                 use; nothing was changed"
             }
         }
     }

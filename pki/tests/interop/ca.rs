@@ -117,7 +117,7 @@ fn each_invalid_ca_has_a_specific_error() {
     assert_eq!(load("ca.key", "ca.key"), "cannot parse the CA certificate: no CERTIFICATE block found");
     assert_eq!(
         load("ca.crt", "ca.crt"),
-        "invalid CA private key: no private key found (expected RSA PRIVATE KEY, EC PRIVATE KEY or PRIVATE KEY)"
+        "invalid CA private key: no PRIVATE KEY block found; check that the certificate and the key are not swapped"
     );
     for (make, name) in [
         ("pkcs8 -topk8 -in ca.key -out locked.key -passout pass:x", "PKCS#8"),

@@ -58,10 +58,9 @@ fn each_invalid_file_has_a_specific_error() {
     fixture.write("text.crt", "hello");
     assert_eq!(with_certificate("text.crt"), "cannot load text.crt: not PEM: no -----BEGIN line found");
     assert_eq!(with_certificate("server.key"), "cannot load server.key: no CERTIFICATE block found");
-    fixture.chmod("server.crt", 0o600);
     assert_eq!(
         with_key("server.crt"),
-        "cannot load server.crt: no private key found (expected RSA PRIVATE KEY, EC PRIVATE KEY or PRIVATE KEY)"
+        "cannot load server.crt: no PRIVATE KEY block found; check that the certificate and the key are not swapped"
     );
     fixture.write("damaged.crt", "-----BEGIN CERTIFICATE-----\nAAEC\n-----END CERTIFICATE-----\n");
     assert_eq!(with_certificate("damaged.crt"), "cannot load damaged.crt: invalid X.509 certificate");
