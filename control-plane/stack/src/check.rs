@@ -263,12 +263,21 @@ fn ipv4(field: &str, cidrs: &[IpNet]) -> Result<(), Error> {
 }
 
 fn region(field: &str, name: &str) -> Result<(), Error> {
-    let is_valid = match name.split('-').collect::<Vec<_>>()[..] {
+    let without_zone = name.trim_end_matches(|letter: char| letter.is_ascii_lowercase());
+    let expected = if is_region(without_zone) {
+        format!("a region, not an availability zone; use {without_zone}")
+    } else {
+        "a commercial, GovCloud or China region, such as us-east-1".to_owned()
+    };
+    require(is_region(name), field, name, &expected)
+}
+
+fn is_region(name: &str) -> bool {
+    let has_form = match name.split('-').collect::<Vec<_>>()[..] {
         [area, _, number] | [area @ "us", "gov", _, number] => area.len() == 2 && number.parse::<u8>().is_ok(),
         _ => false,
     };
-    let expected = "a commercial, GovCloud or China region, such as us-east-1";
-    require(is_valid && is_lowercase_word(name, "-"), field, name, expected)
+    has_form && is_lowercase_word(name, "-")
 }
 
 fn tags(names: &Names) -> Result<(), Error> {

@@ -36,7 +36,9 @@ impl Habit {
 }
 
 const SHARED: &[Habit] = &[
-    Habit::new(&["--json", "--format", "-w", "--write-out"], "use `--output json`").only_with("output"),
+    Habit::new(&["--json"], "use `--output json`").only_with("output"),
+    Habit::new(&["--format", "-w", "--write-out"], "use `--output json`, or leave the flag out for a table")
+        .only_with("output"),
     Habit::new(&["--auto-approve", "--confirm", "--force"], "to confirm, use `--yes`").only_with("yes"),
     Habit::new(&["--plan", "--preview"], "use `--dry-run`").only_with("dry-run"),
     Habit::new(&["--debug"], "use `--verbose`"),

@@ -132,7 +132,11 @@ pub(super) async fn export(
     let spool = Spool::for_destination(to, site)?;
     let is_file = !is_url && spool.is_none();
     if is_file && to.symlink_metadata().is_ok() {
-        let hint = "choose another file with --to; e2d does not overwrite files";
+        let hint = if to.is_dir() {
+            format!("that is a directory; name a new file, as in --to {}", to.join("snapshot.db"))
+        } else {
+            "choose another file with --to; e2d does not overwrite files".to_owned()
+        };
         return Err(Failure::failed_with_hint(ExportError::Exists(to.to_owned()), hint).reason(Code::DestinationExists));
     }
 

@@ -182,7 +182,7 @@ impl ConfigError {
             Self::Conflict { key, .. } => format!("set {} only once", key.name),
             Self::FileUnreadable { .. } => "set --config or E2D_CONFIG to a readable file".into(),
             Self::FileTooLarge { .. } => "check the path in --config or E2D_CONFIG".into(),
-            Self::FileMalformed { .. } => "fix that line; `e2d generate config` prints a sample file".into(),
+            Self::FileMalformed { .. } => "correct the file; `e2d generate config` prints a sample file".into(),
             Self::BeyondLoopback { .. } => "set ca-cert, ca-key, peer-cert, peer-key, server-cert and server-key \
                 (`e2d pki init` and `e2d pki gencerts` create them), listen on 127.0.0.1, or allow unauthenticated \
                 access with --insecure"

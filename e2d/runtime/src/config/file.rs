@@ -98,6 +98,11 @@ impl ConfigFile {
             Some(_) if line.starts_with("E2D_") => {
                 "this is an environment file, but --config takes TOML, such as snapshot-url = \"s3://BUCKET/\"".into()
             }
+            _ if is_yaml(line) => {
+                "this is YAML, as in etcd's own configuration file, but --config takes TOML with e2d's keys, such as \
+                 data-dir = \"/var/lib/etcd\"; etcd-arg passes other flags to etcd"
+                    .into()
+            }
             None if message.starts_with("key with no value") => "expected KEY = VALUE".into(),
             Some(value) if !value.starts_with(['"', '\'', '[', '{']) => {
                 "put the value in double quotes, unless it is true, false or a number without leading zeros".into()
@@ -110,6 +115,12 @@ impl ConfigFile {
         let before = self.text.as_bytes().get(..span.start).unwrap_or_default();
         Origin::File(self.path.clone(), last_line(before))
     }
+}
+
+/// Returns whether a line begins like `KEY: VALUE` or a YAML document.
+fn is_yaml(line: &str) -> bool {
+    let first_word = line.split_whitespace().next().unwrap_or_default();
+    line == "---" || (first_word.ends_with(':') && !first_word.contains('='))
 }
 
 /// Returns the 1-based number of the last line of `text`.

@@ -187,6 +187,10 @@ fn export_is_atomic_and_never_overwrites() {
     let output = e2d(&store, &["export", "newest", "--to", "out.db"]);
     assert!(output.failed(1, "DestinationExists"), "{output:#?}");
     assert_eq!(fs::read(&to).unwrap(), b"mine");
+
+    let into_directory = e2d(&store, &["export", "newest", "--to", "./"]);
+    assert_error(&into_directory, 1, "DestinationExists", "--to ./snapshot.db");
+
     std::os::unix::fs::symlink("nowhere", store.base().join("link.db")).unwrap();
     assert_eq!(e2d(&store, &["export", "newest", "--to", "link.db"]).code, 1);
     fs::remove_file(store.base().join("link.db")).unwrap();

@@ -326,3 +326,13 @@ fn a_snapshot_file_of_an_etcd_without_e2d_is_left_to_etcdctl() {
     assert_eq!(output.code, 75, "{output:#?}");
     assert!(output.stderr.contains("use `etcdctl snapshot save`"), "{output:#?}");
 }
+
+#[test]
+fn an_availability_zone_is_answered_with_its_region() {
+    let dir = scratch();
+
+    let output = run(dir.path(), "control-plane init --region eu-west-2b --allow 203.0.113.7");
+
+    assert_ne!(output.code, 0, "{output:#?}");
+    assert!(output.stderr.contains("use eu-west-2"), "{output:#?}");
+}

@@ -86,7 +86,9 @@ fn a_syntax_error_in_the_file_names_its_cause() {
     for (text, expected) in [
         ("host = 10.0.0.1", "put the value in double quotes"),
         ("aws-secret-key = hunter2", "put the value in double quotes"),
-        ("name: a", "expected KEY = VALUE"),
+        ("name a", "expected KEY = VALUE"),
+        ("name: a", "this is YAML"),
+        ("initial-cluster: a=http://a:2380", "this is YAML"),
         ("name = \"a\"\nname = \"b\"", "e2d.toml:2 is not valid TOML: this key is set twice"),
         ("name = \u{201c}a\u{201d}", "typographic quotes"),
         ("name =\u{a0}\"a\"", "non-breaking space"),

@@ -1,7 +1,7 @@
 //! Why an agent cannot use a backup store.
 
 use crate::code::Code;
-use crate::store::classify_error;
+use crate::store::{classify_error, remedy};
 use e2d_backup::store::StoreError;
 use e2d_core::base::id::ClusterId;
 use e2d_core::state::lineage::DecodeError;
@@ -58,7 +58,7 @@ impl AgentStoreError {
             Self::MasterKey { .. } => "give every agent that key, with --snapshot-key-file, \
                 --snapshot-passphrase-file or --snapshot-kms-key; if it is lost, set --snapshot-url to an empty store"
                 .to_owned(),
-            Self::Store(_) => "check that the store in --snapshot-url exists, and run `e2d doctor`".to_owned(),
+            Self::Store(error) => remedy::of(error).unwrap_or("check that the store in --snapshot-url exists, and run `e2d doctor`").to_owned(),
         }
     }
 
