@@ -61,6 +61,7 @@ struct Pod {
     /// As in `etcd-0.etcd-headless.shop.svc.cluster.local`.
     host: String,
     resolv_conf: String,
+    restore_from: String,
 }
 
 /// Returns the advice that only a Pod of the chart needs.
@@ -98,7 +99,8 @@ pub fn explain(mut failure: Failure) -> Failure {
 impl Pod {
     fn observe() -> Option<Self> {
         let host = std::env::var("E2D_ADVERTISE_HOST").ok().filter(|_| is_in_chart())?;
-        Some(Self { host, resolv_conf: std::fs::read_to_string("/etc/resolv.conf").unwrap_or_default() })
+        let resolv_conf = std::fs::read_to_string("/etc/resolv.conf").unwrap_or_default();
+        Some(Self { host, resolv_conf, restore_from: std::env::var("E2D_RESTORE_FROM").unwrap_or_default() })
     }
 
     fn advice(&self, reply: &StatusReply) -> Vec<String> {
@@ -111,6 +113,7 @@ impl Pod {
         let advice = [
             self.wrong_domain().filter(|_| !reply.serves),
             self.lost_node(reply),
+            self.upload_for_peer(reply),
             self.peer_to_ask(reply),
             larger_volumes(reply),
             self.renewal(reply),
@@ -135,11 +138,16 @@ impl Pod {
         })
     }
 
+    /// Only one member tries to import, and it need not be the one that the user asks.
+    fn upload_for_peer(&self, reply: &StatusReply) -> Option<String> {
+        let is_store_empty = reply.store.as_ref().is_some_and(|store| store.archives == 0 && store.lineage.is_none());
+        self.upload_advice(&self.restore_from).filter(|_| is_store_empty && waits_for_peer(reply))
+    }
+
     fn peer_to_ask(&self, reply: &StatusReply) -> Option<String> {
-        let waits_for_peer = reply.waiting.iter().any(|wait| wait.reason == Code::WaitingForPeer.to_string());
         let command = self.kubectl("exec POD -- e2d status");
 
-        (waits_for_peer && !reply.serves)
+        waits_for_peer(reply)
             .then(|| format!("if this lasts, ask the Pod that takes the next step for the cause, with {command}"))
     }
 
@@ -220,6 +228,10 @@ impl Pod {
     }
 }
 
+fn waits_for_peer(reply: &StatusReply) -> bool {
+    !reply.serves && reply.waiting.iter().any(|wait| wait.reason == Code::WaitingForPeer.to_string())
+}
+
 fn larger_volumes(reply: &StatusReply) -> Option<String> {
     let is_short = reply.degraded.iter().any(|condition| condition.reason == Code::InsufficientDiskSpace.to_string());
 
@@ -238,6 +250,7 @@ mod tests {
         Pod {
             host: "etcd-0.etcd-headless.shop.svc.cluster.local".into(),
             resolv_conf: format!("nameserver 10.96.0.10\nsearch shop.svc.{domain} svc.{domain} {domain}\n"),
+            restore_from: String::new(),
         }
     }
 
@@ -281,7 +294,7 @@ mod tests {
 
     #[test]
     fn an_expiring_certificate_is_renewed_with_kubectl() {
-        let pod = Pod { host: "my-etcd-0.my-etcd-headless.shop.svc.cluster.local".into(), resolv_conf: String::new() };
+        let pod = Pod { host: "my-etcd-0.my-etcd-headless.shop.svc.cluster.local".into(), ..pod("cluster.local") };
         let health = Health { reason: "CertificateExpiring".into(), ..Health::default() };
         let reply = StatusReply { health: Some(health), ..StatusReply::default() };
 
@@ -335,5 +348,18 @@ mod tests {
 
         assert!(advice.contains("`kubectl --namespace shop exec -i etcd-0 -- e2d snapshot import"), "{advice}");
         assert_eq!(pod.upload_advice("s3://bucket/old.db"), None);
+    }
+
+    #[test]
+    fn a_member_that_waits_for_the_importer_asks_for_the_upload_until_it_has_arrived() {
+        let pod = Pod { restore_from: "file:///e2d-waits-for-upload".into(), ..pod("cluster.local") };
+        let waiting = vec![condition("WaitingForPeer", "node etcd-2 takes the next step")];
+        let mut reply = StatusReply { waiting, ..StatusReply::default() };
+
+        for (snapshots, is_asked) in [(0, true), (1, false)] {
+            reply.store.get_or_insert_default().archives = snapshots;
+
+            assert_eq!(pod.advice(&reply).concat().contains("e2d snapshot import"), is_asked, "{snapshots} snapshots");
+        }
     }
 }

@@ -66,9 +66,7 @@ fn correct_the_secret(release: &Release<'_>, correct_key: &str) -> Result<()> {
     wait_for(TIMEOUT, "every member to read the store", || {
         (0..3).try_for_each(|ordinal| {
             let status = release.run(&format!("kubectl exec etcd-{ordinal} -- e2d status --output json || true"))?;
-            // Only the first member imports, and the others wait for it once they have read the store.
-            let expected = if ordinal == 0 { "snapshot import /dev/stdin" } else { "node etcd-0 takes the next step" };
-            ensure!(status.contains(expected), "{status}");
+            ensure!(status.contains("snapshot import /dev/stdin"), "{status}");
             ensure!(!status.contains("SignatureDoesNotMatch"), "{status}");
             Ok(())
         })
