@@ -45,7 +45,7 @@ impl RawConfig {
         variables.sort();
         let cloud_warnings = others.iter().filter_map(|(name, value)| suspicious::cloud_variable(name, value));
         let aws_warnings = cloud_warnings.chain(suspicious::missing_aws_secret(&others)).collect();
-        let etcd_warnings = others.iter().filter_map(|(name, _)| suspicious::etcd_variable(name)).collect();
+        let etcd_warnings = others.iter().filter_map(|(name, value)| suspicious::etcd_variable(name, value)).collect();
 
         let mut etcdctl = others;
         etcdctl.retain(|(name, value)| name.as_encoded_bytes().starts_with(b"ETCDCTL_") && !value.is_empty());

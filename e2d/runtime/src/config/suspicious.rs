@@ -108,13 +108,10 @@ pub(super) fn missing_aws_secret(environment: &[(OsString, OsString)]) -> Option
 }
 
 /// Warns about a setting of plain etcd, which e2d's etcd does not inherit.
-pub(super) fn etcd_variable(name: &OsStr) -> Option<Warning> {
-    let name = name.to_str()?;
+pub(super) fn etcd_variable(name: &OsStr, value: &OsStr) -> Option<Warning> {
+    let name = name.to_str().filter(|name| !is_service_link(name, &value.to_string_lossy()))?;
 
-    // Kubernetes sets these for each Service whose name begins with etcd.
-    let is_service_link = name.contains("_SERVICE_") || name.contains("_PORT");
-
-    let hint = match name.strip_prefix("ETCD_").filter(|_| !is_service_link)? {
+    let hint = match name.strip_prefix("ETCD_")? {
         "DATA_DIR" => "use E2D_DATA_DIR",
         "NAME" => "use E2D_NAME",
         "LISTEN_CLIENT_URLS" | "ADVERTISE_CLIENT_URLS" => "use E2D_CLIENT_ADDR and E2D_HOST",
@@ -138,18 +135,39 @@ pub(super) fn etcd_variable(name: &OsStr) -> Option<Warning> {
     Some(Warning { message: format!("variable {name} is ignored"), hint: hint.into() })
 }
 
+/// Returns whether Kubernetes set the variable for a Service, as it does for one that is named etcd.
+fn is_service_link(name: &str, value: &str) -> bool {
+    let is_address = name.ends_with("_SERVICE_HOST") || name.contains("_SERVICE_PORT");
+    let is_docker_link = name.contains("_PORT_") || (name.ends_with("_PORT") && value.contains("://"));
+
+    is_address || is_docker_link
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
     fn every_variable_of_etcd_gets_a_warning_but_no_service_link() {
-        let hint = |name: &str| etcd_variable(name.as_ref()).map(|warning| warning.hint);
+        let hint = |variable: &str| {
+            let (name, value) = variable.split_once('=').unwrap();
+            etcd_variable(name.as_ref(), value.as_ref()).map(|warning| warning.hint)
+        };
 
-        assert!(hint("ETCD_ROOT_PASSWORD").unwrap().contains("does not turn authentication on"));
-        assert!(hint("ETCD_SNAPSHOT_COUNT").unwrap().contains("E2D_ETCD_ARG"));
-        for name in ["ETCD_PORT", "ETCD_PORT_2379_TCP", "ETCD_HEADLESS_SERVICE_HOST", "ETCDCTL_API"] {
-            assert_eq!(hint(name), None, "{name}");
+        assert!(hint("ETCD_ROOT_PASSWORD=x").unwrap().contains("does not turn authentication on"));
+        for setting in
+            ["ETCD_SNAPSHOT_COUNT=5", "ETCD_SOCKET_REUSE_PORT=true", "ETCD_DISTRIBUTED_TRACING_SERVICE_NAME=etcd"]
+        {
+            assert!(hint(setting).unwrap().contains("E2D_ETCD_ARG"), "{setting}");
+        }
+        for other in [
+            "ETCD_PORT=tcp://10.96.0.7:2379",
+            "ETCD_PORT_2379_TCP_PROTO=tcp",
+            "ETCD_HEADLESS_SERVICE_HOST=10.96.0.7",
+            "ETCD_SERVICE_PORT_CLIENT=2379",
+            "ETCDCTL_API=3",
+        ] {
+            assert_eq!(hint(other), None, "{other}");
         }
     }
 }
