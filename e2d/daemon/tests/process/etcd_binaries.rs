@@ -33,7 +33,11 @@ fn failed_version_check_exits_with_a_retryable_code() -> Result<()> {
 fn invalid_etcd_arg_is_reported_at_startup() -> Result<()> {
     for version in [EtcdVersion::V3_4, EtcdVersion::V3_6] {
         let mut cluster = Cluster::new("arguments", version, 1)?;
-        for (argument, expected) in [("max-txn-opps=5", "max-txn-opps"), ("max-txn-ops=five", "\"five\"")] {
+        for (argument, expected) in [
+            ("max-txn-opps=5", "max-txn-opps"),
+            ("max-txn-ops=five", "\"five\""),
+            ("max-txn-ops=5 --max-wals=9", "repeat it for each flag"),
+        ] {
             let flags = ["--etcd-arg", argument].map(str::to_owned);
             cluster.assert_exits(&flags, 78, &[expected, "EtcdArgRejected", "etcd-arg"])?;
             ensure!(!cluster.data_dir(0).exists());

@@ -76,6 +76,7 @@ fn a_habit_from_another_tool_gets_our_spelling_as_its_only_tip() {
         ("e2d run -f e2d.toml", "--config FILE"),
         ("e2d snapshot list --json", "--output json"),
         ("e2d members -w json", "--output json"),
+        ("e2d members -w table", "leave the flag out for a table"),
         ("e2d restart", "systemctl restart e2d"),
         ("e2d reload", "systemctl reload e2d"),
         ("e2d forget", "prune --dry-run"),

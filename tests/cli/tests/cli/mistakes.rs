@@ -9,6 +9,8 @@ use e2d_testkit::repository_path;
 use e2d_tests_cli::{CommandOutput, Run, binary};
 use std::any::TypeId;
 use std::ffi::OsString;
+use std::fs::Permissions;
+use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 
 const KEY: &str = "hunter2+RWeJq83vEjRWeJq8/3vEjRWeJq83vEjRWeJ=";
@@ -325,6 +327,20 @@ fn a_snapshot_file_of_an_etcd_without_e2d_is_left_to_etcdctl() {
 
     assert_eq!(output.code, 75, "{output:#?}");
     assert!(output.stderr.contains("use `etcdctl snapshot save`"), "{output:#?}");
+}
+
+#[test]
+fn an_ssh_key_as_the_backup_key_is_answered_with_the_command_for_a_key() {
+    let dir = scratch();
+    let key = dir.path().join("id_ed25519");
+    std::fs::write(&key, PEM.replace("PRIVATE", "OPENSSH PRIVATE")).unwrap();
+    std::fs::set_permissions(&key, Permissions::from_mode(0o600)).unwrap();
+
+    let output = run(dir.path(), "e2d snapshot list --snapshot-url file://./ --snapshot-key-file id_ed25519");
+
+    assert_eq!(output.code, 78, "{output:#?}");
+    assert!(output.stderr.contains("as in an SSH or TLS key"), "{output:#?}");
+    assert!(output.stderr.contains("openssl rand -base64 32"), "{output:#?}");
 }
 
 #[test]
