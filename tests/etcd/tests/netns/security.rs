@@ -2,7 +2,7 @@
 
 use crate::log_gate;
 use anyhow::{Result, ensure};
-use e2d_testkit::{Signal, wait_for};
+use e2d_testkit::{Signal, wait_for, wait_for_text};
 use e2d_tests_etcd::{Cluster, Setup, WAIT_TIMEOUT, key_file};
 use std::time::Duration;
 
@@ -172,6 +172,19 @@ mod smoke {
             );
         }
         cluster.wait_same_members(&members, "after the untrusted node ran")?;
+        cluster.finish(&log_gate())
+    }
+
+    #[test]
+    fn a_bootstrap_names_a_gossip_key_that_differs() -> Result<()> {
+        let mut cluster = Setup::new("other_key", 3).with_tls().build()?;
+        cluster.use_untrusted_ca(3)?;
+
+        cluster.start_all()?;
+
+        for n in cluster.all() {
+            wait_for_text(WAIT_TIMEOUT, "another node has sent gossip", || cluster.status_text(n, &[]))?;
+        }
         cluster.finish(&log_gate())
     }
 }

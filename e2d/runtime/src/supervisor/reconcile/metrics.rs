@@ -165,15 +165,25 @@ impl Reconciler {
         messages
     }
 
-    /// Explains a startup check that nobody answers, if the other nodes have another key or pool.
+    /// Explains a wait for other nodes, if some have sent gossip with another key or pool.
     fn unreadable_gossip(&self, report: &Report) -> Option<String> {
-        let is_unanswered = |line: &Line| matches!(line.verdict, Verdict::Wait(Reason::AnswersMissing { .. }));
-        let rejected = self.metrics.numbers.gossip.as_ref()?.rejected(Rejection::UnknownKey);
+        if self.metrics.numbers.gossip.as_ref()?.rejected(Rejection::UnknownKey) == 0 {
+            return None;
+        }
 
-        let advice = "other nodes gossip with another key or pool, so restart no further node; start this one with its \
-                      previous settings, and then change them on all nodes with `systemctl reload e2d`, or while all \
-                      are stopped";
-        (rejected > 0 && self.world.peers.is_empty() && report.lines.iter().any(is_unanswered)).then(|| advice.into())
+        let advise = |line: &Line| match line.verdict {
+            Verdict::Wait(Reason::AnswersMissing { .. }) if self.world.peers.is_empty() => Some(
+                "other nodes gossip with another key or pool, so restart no further node; start this one with its \
+                 previous settings, and then change them on all nodes with `systemctl reload e2d`, or while all are \
+                 stopped",
+            ),
+            Verdict::Wait(Reason::NodesMissing { .. }) if !self.world.serves() => Some(
+                "another node has sent gossip that this one cannot decrypt; give all nodes the same gossip key (or CA \
+                 key, without one) and the same gossip pool, and restart those that differ",
+            ),
+            _ => None,
+        };
+        report.lines.iter().find_map(advise).map(str::to_owned)
     }
 
     /// Publishes the current status to the admin API and the metrics endpoint, with advice for the operator. Also
