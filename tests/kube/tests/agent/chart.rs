@@ -263,10 +263,11 @@ fn the_notes_warn_only_about_values_that_are_probably_wrong() -> Result<()> {
     let cluster_dns = "--set=dnsPolicy=ClusterFirstWithHostNet";
     let workers = r#"--set-json=nodeSelector={"node-role.kubernetes.io/control-plane": null, "e2d-agent": "true"}"#;
 
-    let cases: [(&[&str], Option<&str>); 11] = [
+    let cases: [(&[&str], Option<&str>); 12] = [
         (&[], None),
         (&[file_store], Some("on none of the Pods' volumes")),
         (&[file_store, mount], None),
+        (&["--set=snapshotUrl=file:///var/lib/e2d-agent/backups/"], Some("on each node's own disk")),
         (&["--set=image=localhost/e2d:1"], Some("no registry serves")),
         (&["--set=env.AWS_SECRET_ACCESS_KEY=abc"], Some("in plain text")),
         (&["--set=env.AWS_REGION=eu-west-1"], None),
