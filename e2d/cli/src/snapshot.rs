@@ -209,6 +209,10 @@ const FILE_ADVICE: &str = "\n  to write a file, use `e2d snapshot export --to FI
     \n  to restore a file into a directory, use `etcdutl snapshot restore FILE --data-dir DIR`\
     \n  to start a cluster from a file, use `e2d snapshot import FILE` on an empty backup store";
 
+const OBJECT_ADVICE: &str = "\n  this file is from a backup store, and etcdutl cannot read it\
+    \n  to use it in its store, pass the ID that `e2d snapshot list` shows\
+    \n  to start a cluster from the file alone, use `e2d snapshot import FILE` on an empty backup store";
+
 impl FromStr for SnapshotRef {
     type Err = String;
 
@@ -222,7 +226,12 @@ impl FromStr for SnapshotRef {
         }
 
         let is_path = text.contains(['.', '/']);
-        let advice = if is_path { FILE_ADVICE } else { "" };
+        let is_stored_object = text.contains(".db.zst");
+        let advice = match (is_stored_object, is_path) {
+            (true, _) => OBJECT_ADVICE,
+            (false, true) => FILE_ADVICE,
+            (false, false) => "",
+        };
         Err(format!("expected `latest`, or the first 6 to 64 hexadecimal digits of a snapshot ID{advice}"))
     }
 }

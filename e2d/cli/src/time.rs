@@ -18,7 +18,7 @@ pub(super) fn parse(text: &str, now: Timestamp) -> Result<Timestamp, String> {
         return Ok(time);
     }
     if let Ok(time) = text.parse::<civil::DateTime>() {
-        return Err(format!("the time has no UTC offset; for UTC, write {time}Z"));
+        return Err(missing_offset(time, &TimeZone::try_system().unwrap_or(TimeZone::UTC)));
     }
 
     let span: Span = text.to_lowercase().parse().map_err(|_| EXPECTED)?;
@@ -30,6 +30,16 @@ pub(super) fn parse(text: &str, now: Timestamp) -> Result<Timestamp, String> {
 
     let time = now.to_zoned(TimeZone::UTC).checked_sub(span.abs()).map_err(|_| EXPECTED)?;
     Ok(time.timestamp())
+}
+
+/// Offers both readings of a time, because the wrong one would restore a state that is hours off.
+fn missing_offset(time: civil::DateTime, local: &TimeZone) -> String {
+    let in_local_zone = time.to_zoned(local.clone()).ok().filter(|zoned| !zoned.offset().is_zero());
+    let local_advice = in_local_zone.map_or_default(|zoned| {
+        format!("; for this machine's time zone, write {}", zoned.timestamp().display_with_offset(zoned.offset()))
+    });
+
+    format!("the time has no UTC offset; for UTC, write {time}Z{local_advice}")
 }
 
 #[cfg(test)]
@@ -61,6 +71,15 @@ mod tests {
     #[test]
     fn now_includes_backups_with_a_later_time() {
         assert_eq!(parse(" Now", Timestamp::now()), Ok(LATEST));
+    }
+
+    #[test]
+    fn a_time_without_an_offset_is_offered_in_the_local_zone_too() {
+        let time = civil::datetime(2026, 11, 22, 4, 0, 0, 0);
+
+        let in_berlin = missing_offset(time, &TimeZone::fixed(jiff::tz::offset(1)));
+        assert!(in_berlin.ends_with("write 2026-11-22T04:00:00+01:00"), "{in_berlin}");
+        assert!(missing_offset(time, &TimeZone::UTC).ends_with("write 2026-11-22T04:00:00Z"));
     }
 
     #[test]

@@ -119,6 +119,7 @@ impl RestoreArgs {
 
         let revision = self.revision.resolve(history, self.revision.or(self.at)?).await?;
         let mut past = history.state(revision, &range).await?;
+        let had_keys = past.peek().is_some();
         let mut plan = self.plan(site, history, &mut live, &mut past, &range).await?;
         let restored = Position {
             branch: history.branch().map(|branch| branch.0),
@@ -174,7 +175,9 @@ impl RestoreArgs {
                 (None, Some(undo)) => format!("Undo: {undo}\n"),
                 (None, None) => String::new(),
             };
-            print(&format!("{}{footer}", self.summary(revision, &counts)))?;
+            let summary =
+                if counts.is_empty() { self.why_nothing(revision, had_keys) } else { self.summary(revision, &counts) };
+            print(&format!("{summary}{footer}"))?;
         }
 
         if let Some(count) = counts.get(&Action::Conflict) {
@@ -288,14 +291,30 @@ impl RestoreArgs {
         args.store.append_to(&args.as_of.append_to(&words.join(" ")))
     }
 
+    /// Explains an empty plan. `had_keys` is whether any selected key existed at `revision`.
+    fn why_nothing(&self, revision: Revision, had_keys: bool) -> String {
+        let glob_advice = super::glob_advice(&self.key);
+        let cause = match (had_keys, self.prefix) {
+            (true, _) if self.matching_revision.is_some() => {
+                "the keys are already restored, or have changed since --matching-revision".to_owned()
+            }
+            (true, _) => "the keys are already as they were then".to_owned(),
+            (false, true) => format!("no key had this prefix then{glob_advice}"),
+            (false, false) if !glob_advice.is_empty() => {
+                format!("no key had this name then{glob_advice}, and add --prefix")
+            }
+            (false, false) => "the key did not exist then, or had just been deleted; to select all keys with this \
+                prefix, add --prefix"
+                .to_owned(),
+        };
+
+        format!(
+            "There is nothing to restore from revision {revision}: {cause}.\n\
+             To undo a change that `e2d keys log` shows, pass the revision before it.\n"
+        )
+    }
+
     fn summary(&self, revision: Revision, counts: &BTreeMap<Action, u64>) -> String {
-        if counts.is_empty() {
-            let hint = if self.prefix { "" } else { " To select all keys with this prefix, add --prefix." };
-            return format!(
-                "There is nothing to restore from revision {revision}.{hint}\n\
-                 To undo a change that `e2d keys log` shows, pass the revision before it.\n"
-            );
-        }
         let part = |(action, count): (&Action, &u64)| {
             let text = match (action, self.yes) {
                 (Action::Create, false) => "to create",

@@ -176,9 +176,16 @@ async fn a_point_that_the_backups_lack_is_refused_with_the_nearest_one() -> Resu
         .sh(0, "for c in list 'log / --prefix' 'diff --revision 2'; do e2d keys $c; e2d keys $c -o json; done 2>&1")?;
     ensure!(!all.contains("value-") && !all.contains("value_base64"), "{all}");
 
-    for command in ["list", "log"] {
-        let note = cluster.sh(0, &format!("e2d keys {command} '/app/*' 2>&1"))?;
-        ensure!(note.contains("`*` is not a wildcard"), "{command}: {note}");
+    for (command, cause) in [
+        ("list '/app/*'", "`*` is not a wildcard"),
+        ("log '/app/*'", "`*` is not a wildcard"),
+        ("restore '/app/*' --revision 3", "`*` is not a wildcard"),
+        ("restore '/app/*' --prefix --revision 3", "`*` is not a wildcard"),
+        ("restore /app/b --revision 3", "the key did not exist then"),
+        ("restore /app/a/key --revision 5", "already as they were"),
+    ] {
+        let note = cluster.sh(0, &format!("e2d keys {command} 2>&1"))?;
+        ensure!(note.contains(cause), "{command}: {note}");
     }
 
     let refused = |command: &str, hint: &str| {

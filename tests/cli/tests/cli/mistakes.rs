@@ -344,6 +344,18 @@ fn an_ssh_key_as_the_backup_key_is_answered_with_the_command_for_a_key() {
 }
 
 #[test]
+fn only_a_file_that_etcdutl_can_read_is_left_to_it() {
+    let dir = scratch();
+
+    for (file, is_readable) in [("backup.db", true), ("0001-ab.db.zst", false), ("0001-ab.db.zst.enc", false)] {
+        let output = run(dir.path(), &format!("e2d snapshot verify {file}"));
+
+        assert_eq!(output.stderr.contains("`etcdutl snapshot status FILE`"), is_readable, "{output:#?}");
+        assert_eq!(output.stderr.contains("`e2d snapshot list`"), !is_readable, "{output:#?}");
+    }
+}
+
+#[test]
 fn an_availability_zone_is_answered_with_its_region() {
     let dir = scratch();
 

@@ -73,7 +73,7 @@ mod slow {
             (url.clone(), "--cacert is not set"),
             (format!("{url} --cacert missing.crt"), "cannot read the CA certificate missing.crt"),
             (format!("{url} --cacert {ca}"), "--cert is not set"),
-            (format!("{url} --cacert {ca} --cert {theirs}.crt --key {theirs}.key"), "rejected the client certificate"),
+            (format!("{url} --cacert {ca} --cert {theirs}.crt --key {theirs}.key"), "does not trust the issuer"),
             (format!("{url} --cacert {ca} --cert {ours}.crt --key {theirs}.key"), "with the key"),
             (format!("127.0.0.9 --cacert {ca}"), "not valid for name"),
         ] {

@@ -94,7 +94,10 @@ fn explain(config: &SourceConfig, endpoint: &Endpoint, error: &io::Error) -> Sou
     let what = match tls {
         rustls::Error::InvalidCertificate(CertificateError::UnknownIssuer | CertificateError::BadSignature) => {
             match &config.ca_cert {
-                Some(path) => format!("has a certificate that the CA in {path} did not sign"),
+                Some(path) => format!(
+                    "has a certificate that the CA in {path} did not sign; set --cacert to etcd's own CA, which on \
+                     kubeadm is pki/etcd/ca.crt"
+                ),
                 None => "has a certificate from an unknown CA, and --cacert is not set".to_owned(),
             }
         }
@@ -110,6 +113,11 @@ fn explain(config: &SourceConfig, endpoint: &Endpoint, error: &io::Error) -> Sou
             | AlertDescription::CertificateRequired
             | AlertDescription::UnknownCA),
         ) => match &config.client {
+            Some(client) if *alert == AlertDescription::UnknownCA => format!(
+                "rejected the client certificate {}, because it does not trust the issuer; set --cert and --key to a \
+                 pair from etcd's own CA, such as kubeadm's pki/etcd/healthcheck-client.crt",
+                client.cert
+            ),
             Some(client) => format!("rejected the client certificate {} ({alert:?})", client.cert),
             None => "requires a client certificate, and --cert is not set".to_owned(),
         },
