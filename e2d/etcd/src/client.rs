@@ -1,8 +1,8 @@
 //! The supervisor's etcd client. Every call has a timeout and a classified error.
 //!
-//! Calls are not retried; [`CallError::effect`] tells the caller whether a change may have been applied. Responses
-//! reflect the contacted member unless documented as linearizable. Except in `keys`, the client writes only the
-//! restore marker and the volatile prefix (S8).
+//! A call is repeated only if etcd rejects its token; [`CallError::effect`] tells the caller whether a change may have
+//! been applied. Responses reflect the contacted member unless documented as linearizable. Except in `keys`, the client
+//! writes only the restore marker and the volatile prefix (S8).
 
 mod changes;
 mod channel;
@@ -182,7 +182,8 @@ impl Client {
 
     pub async fn status(&self) -> Result<Status, CallError> {
         let call = self.read_call("status");
-        let response = self.send(call, self.raw.maintenance_client().status()).await?;
+        let request = || async { self.raw.maintenance_client().status().await };
+        let response = self.send(call, request).await?;
         let header = require_header(call, response.header())?;
         Ok(Status {
             cluster: ClusterId(header.cluster_id()),
@@ -208,7 +209,8 @@ impl Client {
         if consistency == Consistency::Linearizable {
             self.revision(consistency).await?;
         }
-        let response = self.send(self.read_call("list members"), self.raw.cluster_client().member_list()).await?;
+        let request = || async { self.raw.cluster_client().member_list().await };
+        let response = self.send(self.read_call("list members"), request).await?;
         Ok(sorted_members(response.members()))
     }
 
@@ -217,28 +219,30 @@ impl Client {
         let call = self.write_call("add learner");
         let urls: Vec<String> = peer_urls.iter().map(ToString::to_string).collect();
         let options = Some(MemberAddOptions::new().with_is_learner());
-        let response = self.send(call, self.raw.cluster_client().member_add(urls, options)).await?;
+        let request = || async { self.raw.cluster_client().member_add(urls.clone(), options.clone()).await };
+        let response = self.send(call, request).await?;
         let added = response.member().ok_or_else(|| call.malformed("response has no member"))?;
         Ok((MemberId(added.id()), sorted_members(response.member_list())))
     }
 
     /// Promotes a learner to a voter. etcd requires only 90 % of the raft log, so its database may still be far behind.
     pub async fn promote(&self, member: MemberId) -> Result<Vec<Member>, CallError> {
-        let response =
-            self.send(self.write_call("promote"), self.raw.cluster_client().member_promote(member.0)).await?;
+        let request = || async { self.raw.cluster_client().member_promote(member.0).await };
+        let response = self.send(self.write_call("promote"), request).await?;
         Ok(sorted_members(response.members()))
     }
 
     /// Removes a member, and returns the remaining ones.
     pub async fn remove(&self, member: MemberId) -> Result<Vec<Member>, CallError> {
-        let response =
-            self.send(self.write_call("remove member"), self.raw.cluster_client().member_remove(member.0)).await?;
+        let request = || async { self.raw.cluster_client().member_remove(member.0).await };
+        let response = self.send(self.write_call("remove member"), request).await?;
         Ok(sorted_members(response.members()))
     }
 
     /// Transfers leadership to a voter. Must be called on the leader.
     pub async fn move_leader(&self, to: MemberId) -> Result<(), CallError> {
-        self.send(self.write_call("move leader"), self.raw.maintenance_client().move_leader(to.0)).await.map(drop)
+        let request = || async { self.raw.maintenance_client().move_leader(to.0).await };
+        self.send(self.write_call("move leader"), request).await.map(drop)
     }
 
     /// Returns the current revision. A successful linearizable read also proves that this member can reach a quorum.
@@ -249,14 +253,16 @@ impl Client {
         });
         let options = GetOptions::new().with_count_only();
         let options = if consistency == Consistency::Local { options.with_serializable() } else { options };
-        let response = self.send(call, self.raw.kv_client().get(MARKER, Some(options))).await?;
+        let request = || async { self.raw.kv_client().get(MARKER, Some(options.clone())).await };
+        let response = self.send(call, request).await?;
         Ok(Revision(require_header(call, response.header())?.revision()))
     }
 
     /// Hashes the member's keyspace up to a revision, or all of it if `up_to` is 0.
     pub async fn hash_kv(&self, up_to: Revision) -> Result<KvHash, CallError> {
         let call = self.read_call("hash");
-        let response = self.send(call, self.raw.maintenance_client().hash_kv(up_to.0)).await?;
+        let request = || async { self.raw.maintenance_client().hash_kv(up_to.0).await };
+        let response = self.send(call, request).await?;
         Ok(KvHash {
             hash: response.hash(),
             compacted: Revision(response.compact_version()),
@@ -284,18 +290,19 @@ impl Client {
     /// Compacts the history before a revision. Waits, up to the timeout, until this member has physically removed it.
     pub async fn compact(&self, up_to: Revision) -> Result<(), CallError> {
         let options = Some(CompactionOptions::new().with_physical());
-        self.send(self.write_call("compact"), self.raw.kv_client().compact(up_to.0, options)).await.map(drop)
+        let request = || async { self.raw.kv_client().compact(up_to.0, options.clone()).await };
+        self.send(self.write_call("compact"), request).await.map(drop)
     }
 
     /// Defragments the member's database. The member serves no requests meanwhile. Choose a timeout that suits the
     /// database size.
     pub async fn defragment(&self) -> Result<(), CallError> {
-        self.send(self.write_call("defragment"), self.raw.maintenance_client().defragment()).await.map(drop)
+        let request = || async { self.raw.maintenance_client().defragment().await };
+        self.send(self.write_call("defragment"), request).await.map(drop)
     }
 
     pub async fn alarms(&self) -> Result<Vec<Alarm>, CallError> {
-        let mut maintenance = self.raw.maintenance_client();
-        let request = maintenance.alarm(AlarmAction::Get, AlarmType::None, None);
+        let request = || async { self.raw.maintenance_client().alarm(AlarmAction::Get, AlarmType::None, None).await };
         let response = self.send(self.read_call("list alarms"), request).await?;
         let alarm = |alarm: &etcd_client::AlarmMember| {
             let kind = match alarm.alarm() {
@@ -317,15 +324,21 @@ impl Client {
             AlarmKind::NoSpace => AlarmType::Nospace,
             AlarmKind::Corrupt => AlarmType::Corrupt,
         };
-        let mut maintenance = self.raw.maintenance_client();
-        let request = maintenance.alarm(AlarmAction::Deactivate, kind, Some(options));
+        let request = || async {
+            self.raw.maintenance_client().alarm(AlarmAction::Deactivate, kind, Some(options.clone())).await
+        };
         self.send(self.write_call("disarm"), request).await.map(drop)
     }
 
     /// Streams a snapshot of the member's database. The timeout applies to each chunk.
     pub async fn snapshot(&self) -> Result<Snapshot, CallError> {
-        let stream = self.send(self.read_call("snapshot"), self.raw.maintenance_client().snapshot()).await?;
-        Ok(Snapshot { stream, address: self.address.clone(), chunk_timeout: self.timeout })
+        // etcd may report a rejected token only in place of the first chunk.
+        let request = || async {
+            let mut stream = self.raw.maintenance_client().snapshot().await?;
+            Ok((stream.message().await?, stream))
+        };
+        let (first, stream) = self.send(self.read_call("snapshot"), request).await?;
+        Ok(Snapshot { first, stream, address: self.address.clone(), chunk_timeout: self.timeout })
     }
 
     /// Deletes the volatile prefix and writes the restore marker in one transaction, and returns its revision.
@@ -342,13 +355,15 @@ impl Client {
             TxnOp::put(MARKER, marker, None),
         ]);
         let call = self.write_call("write restore marker");
-        let response = self.send(call, self.raw.kv_client().txn(txn)).await?;
+        let request = || async { self.raw.kv_client().txn(txn.clone()).await };
+        let response = self.send(call, request).await?;
         Ok(Revision(require_header(call, response.header())?.revision()))
     }
 
     /// Reads the restore marker linearizably.
     pub async fn marker(&self) -> Result<Option<Vec<u8>>, CallError> {
-        let response = self.send(self.read_call("read restore marker"), self.raw.kv_client().get(MARKER, None)).await?;
+        let request = || async { self.raw.kv_client().get(MARKER, None).await };
+        let response = self.send(self.read_call("read restore marker"), request).await?;
         Ok(response.kvs().first().map(|marker| marker.value().to_vec()))
     }
 
@@ -361,16 +376,25 @@ impl Client {
     }
 
     /// Logs in if necessary, then sends the call. One timeout covers both.
-    async fn send<T>(
-        &self,
-        call: Call<'_>,
-        request: impl Future<Output = Result<T, etcd_client::Error>>,
-    ) -> Result<T, CallError> {
+    ///
+    /// A token can expire between the two. etcd then applies nothing, so that call is sent once more.
+    async fn send<T, R>(&self, call: Call<'_>, request: impl Fn() -> R) -> Result<T, CallError>
+    where
+        R: Future<Output = Result<T, etcd_client::Error>>,
+    {
         let deadline = tokio::time::Instant::now() + self.timeout;
-        let authorize: Pin<Box<dyn Future<Output = _> + Send + '_>> = Box::pin(self.authorize());
-        tokio::time::timeout_at(deadline, authorize).await.map_err(|_| call.timed_out())??;
-        let request = tokio::time::timeout_at(deadline, request).await.map_err(|_| call.timed_out())?;
-        request.map_err(|error| call.failed(&error))
+        let mut may_repeat = self.session.is_some();
+
+        loop {
+            let authorize: Pin<Box<dyn Future<Output = _> + Send + '_>> = Box::pin(self.authorize());
+            tokio::time::timeout_at(deadline, authorize).await.map_err(|_| call.timed_out())??;
+
+            let reply = tokio::time::timeout_at(deadline, Box::pin(request())).await.map_err(|_| call.timed_out())?;
+            match reply.map_err(|error| call.failed(&error)) {
+                Err(error) if may_repeat && error.is_token_invalid() => may_repeat = false,
+                reply => return reply,
+            }
+        }
     }
 
     async fn timed<T>(

@@ -36,6 +36,8 @@ pub struct Changes {
     /// The revision after the last complete response.
     from: Revision,
     fragments: bool,
+    /// Whether etcd's last response rejected the watch's token.
+    was_token_invalid: bool,
     /// The changes received so far for a revision that may be incomplete.
     pending: Vec<Change>,
     ready: VecDeque<Vec<Change>>,
@@ -48,21 +50,24 @@ impl Client {
     pub async fn follow(&self, from: Revision) -> Result<Changes, CallError> {
         let (client, pending, ready) = (self.clone(), Vec::new(), VecDeque::new());
         let stream = Some(self.watch(from, false).await?);
-        Ok(Changes { client, stream, from, fragments: false, pending, ready })
+        Ok(Changes { client, stream, from, fragments: false, was_token_invalid: false, pending, ready })
     }
 
     async fn watch(&self, from: Revision, fragments: bool) -> Result<WatchStream, CallError> {
         let options = WatchOptions::new().with_all_keys().with_start_revision(from.0.max(1));
         let options = if fragments { options.with_fragment() } else { options };
         let limit_bytes = if fragments { MAX_FRAGMENT_BYTES } else { MAX_WHOLE_BYTES };
-        let mut watcher = self.raw.watch_client().max_decoding_message_size(limit_bytes);
-        self.send(self.read_call("watch"), watcher.watch(b"", Some(options))).await
+        let request = || async {
+            let mut watcher = self.raw.watch_client().max_decoding_message_size(limit_bytes);
+            watcher.watch(b"", Some(options.clone())).await
+        };
+        self.send(self.read_call("watch"), request).await
     }
 
     /// Returns the TTL that a lease was granted with, in seconds, or `None` if the lease no longer exists.
     pub async fn lease_ttl(&self, lease: i64) -> Result<Option<i64>, CallError> {
-        let response =
-            self.send(self.read_call("get lease TTL"), self.raw.lease_client().time_to_live(lease, None)).await?;
+        let request = || async { self.raw.lease_client().time_to_live(lease, None).await };
+        let response = self.send(self.read_call("get lease TTL"), request).await?;
         Ok((response.ttl() >= 0).then(|| response.granted_ttl()))
     }
 }
@@ -103,14 +108,18 @@ impl Changes {
         if message.canceled() {
             let kind = if message.compact_revision() > 0 { Kind::Compacted } else { Kind::Other };
             let detail = Some(message.cancel_reason().chars().take(200).collect());
-            return Err(CallError {
-                call: call.name,
-                place: call.address.to_owned(),
-                kind,
-                effect: Effect::None,
-                detail,
-            });
+            let error =
+                CallError { call: call.name, place: call.address.to_owned(), kind, effect: Effect::None, detail };
+            if !error.is_token_invalid() || self.was_token_invalid {
+                return Err(error);
+            }
+
+            // The token expired while the watch was being opened. The next call logs in, and opens it again.
+            self.stream = None;
+            self.was_token_invalid = true;
+            return Ok(());
         }
+        self.was_token_invalid = false;
 
         let message = message.0;
         let is_fragment = message.fragment;

@@ -103,6 +103,15 @@ impl fmt::Display for Kind {
     }
 }
 
+impl CallError {
+    /// Returns whether the token was missing, expired, or older than a change of the users. The call has had no effect
+    /// then, and etcd's own client also logs in again and repeats it.
+    pub(super) fn is_token_invalid(&self) -> bool {
+        let detail = self.detail.as_deref().unwrap_or_default();
+        ["user name is empty", "invalid auth token", "auth store is old"].iter().any(|part| detail.contains(part))
+    }
+}
+
 /// Substrings of etcd's error messages. The first match wins.
 const MESSAGES: &[(&str, Kind)] = &[
     ("no leader", Kind::NoLeader),

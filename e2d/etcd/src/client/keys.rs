@@ -11,9 +11,9 @@ impl Client {
         options: GetOptions,
         limit_bytes: usize,
     ) -> Result<Option<GetResponse>, CallError> {
-        let mut client = self.raw.kv_client().max_decoding_message_size(limit_bytes);
-        let request = async {
-            match client.get(key, Some(options)).await {
+        let request = || async {
+            let mut client = self.raw.kv_client().max_decoding_message_size(limit_bytes);
+            match client.get(key, Some(options.clone())).await {
                 // etcd's own errors with this code, such as for a compacted revision, start with its name.
                 Err(etcd_client::Error::GRpcStatus(status))
                     if status.code() == tonic::Code::OutOfRange && !status.message().starts_with("etcdserver") =>
@@ -23,10 +23,11 @@ impl Client {
                 response => response.map(Some),
             }
         };
-        self.send(self.read_call("read keys"), Box::pin(request)).await
+        self.send(self.read_call("read keys"), request).await
     }
 
     pub async fn transaction(&self, transaction: Txn) -> Result<TxnResponse, CallError> {
-        self.send(self.write_call("write keys"), Box::pin(self.raw.kv_client().txn(transaction))).await
+        let request = || async { self.raw.kv_client().txn(transaction.clone()).await };
+        self.send(self.write_call("write keys"), request).await
     }
 }

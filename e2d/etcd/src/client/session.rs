@@ -1,7 +1,7 @@
 //! Logs in to an etcd that has authentication enabled.
 //!
 //! Before each call, a local read checks that etcd still accepts the session. That covers `auth enable` and `disable`,
-//! expired tokens and changed passwords without ever sending a change twice.
+//! expired tokens and changed passwords. A call whose token expires after that check is rejected unapplied, and repeated.
 
 use super::error::Call;
 use super::{CallError, Client, Credentials, DEFAULT_TIMEOUT, Kind, MARKER, MemberAddress, TlsSettings, channel};

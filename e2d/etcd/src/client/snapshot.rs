@@ -6,10 +6,12 @@
 
 use super::CallError;
 use super::error::Call;
-use etcd_client::SnapshotStreaming;
+use etcd_client::{SnapshotResponse, SnapshotStreaming};
 use std::time::Duration;
 
 pub struct Snapshot {
+    /// Already taken from the stream, and not returned yet.
+    pub(super) first: Option<SnapshotResponse>,
     pub(super) stream: SnapshotStreaming,
     pub(super) address: String,
     pub(super) chunk_timeout: Duration,
@@ -27,10 +29,16 @@ impl Snapshot {
     ///
     /// Fails if no chunk arrives within the client's timeout.
     pub async fn next(&mut self) -> Result<Option<Chunk>, CallError> {
+        let to_chunk =
+            |part: SnapshotResponse| Chunk { bytes: part.blob().to_vec(), remaining: part.remaining_bytes() };
+        if let Some(first) = self.first.take() {
+            return Ok(Some(to_chunk(first)));
+        }
+
         let call = Call { name: "snapshot", address: &self.address, is_write: false };
         let response = tokio::time::timeout(self.chunk_timeout, self.stream.message()).await;
         let part = response.map_err(|_| call.timed_out())?.map_err(|error| call.failed(&error))?;
-        Ok(part.map(|part| Chunk { bytes: part.blob().to_vec(), remaining: part.remaining_bytes() }))
+        Ok(part.map(to_chunk))
     }
 }
 

@@ -19,13 +19,15 @@ impl Client {
     }
 
     async fn set_downgrade(&self, enabled: bool, options: DowngradeOptions) -> Result<(), CallError> {
-        let result = self.send(self.write_call("downgrade"), self.raw.maintenance_client().downgrade(options)).await;
+        let request = || async { self.raw.maintenance_client().downgrade(options.clone()).await };
+        let result = self.send(self.write_call("downgrade"), request).await;
         if result.is_err() && self.is_downgrading().await? == enabled { Ok(()) } else { result.map(drop) }
     }
 
     /// Returns whether downgrade mode is enabled. Always false before etcd 3.6.
     pub async fn is_downgrading(&self) -> Result<bool, CallError> {
-        let status = self.send(self.read_call("status"), self.raw.maintenance_client().status()).await?;
+        let request = || async { self.raw.maintenance_client().status().await };
+        let status = self.send(self.read_call("status"), request).await?;
         Ok(status.downgrade_info().is_some_and(DowngradeInfo::enabled))
     }
 

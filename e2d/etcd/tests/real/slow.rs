@@ -5,8 +5,9 @@ use e2d_core::base::id::Revision;
 use e2d_etcd::client::{Consistency, Credentials, Login, Session};
 use e2d_etcd::launch::Extra;
 use e2d_etcd::version::Minor;
+use etcd_client::{Txn, TxnOp};
 use rustix::process::{Pid, Signal, kill_process};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 on_each_version!(a_session_survives_token_expiry_and_auth_changes);
 
@@ -34,6 +35,50 @@ async fn a_session_survives_token_expiry_and_auth_changes(binaries: Binaries) {
     raw.auth_disable().await.unwrap();
     assert_eq!(client.revision(Consistency::Linearizable).await.unwrap(), Revision(2));
     assert!(!client.is_auth_enabled().await.unwrap());
+}
+
+/// Unlike etcd's default token, a JWT expires while it is in use, and so between the session's check and the call.
+#[tokio::test]
+async fn no_call_fails_because_its_token_has_just_expired() {
+    let dir = tempfile::tempdir().unwrap();
+    let key = dir.path().join("jwt");
+    std::fs::write(&key, "0123456789abcdef0123456789abcdef").unwrap();
+    let tokens = format!("--auth-token=jwt,priv-key={},sign-method=HS256,ttl=2s", key.display());
+    let mut node = Node::new(&Binaries::of(Minor::V3_6).await, "jwt");
+    node.launch.extra = Extra::parse([tokens.as_str(), "--bcrypt-cost=4"]).unwrap();
+
+    let credentials = || Ok(vec![Credentials { user: "root".into(), password: "secret".into() }]);
+    let session = Session::new(Login::Passwords(Box::new(credentials)));
+    let client = node.serve().await.with_session(Some(session)).await.unwrap();
+    let mut raw = client.raw();
+    raw.put("first", "", None).await.unwrap();
+    raw.user_add("root", "secret", None).await.unwrap();
+    raw.user_grant_role("root", "root").await.unwrap();
+    raw.auth_enable().await.unwrap();
+
+    let end = Instant::now() + Duration::from_secs(15);
+    let write = async {
+        let mut acknowledged = 0;
+        while Instant::now() < end {
+            client.transaction(Txn::new().and_then([TxnOp::put("count", "", None)])).await.unwrap();
+            acknowledged += 1;
+        }
+        acknowledged
+    };
+    let watch = async {
+        while Instant::now() < end {
+            client.follow(Revision(2)).await.unwrap().next().await.unwrap();
+        }
+    };
+    let snapshot = async {
+        while Instant::now() < end {
+            client.snapshot().await.unwrap().next().await.unwrap();
+        }
+    };
+    let (acknowledged, (), ()) = tokio::join!(write, watch, snapshot);
+
+    let revision = client.revision(Consistency::Linearizable).await.unwrap();
+    assert_eq!(revision, Revision(2 + acknowledged), "a repeated write was applied twice");
 }
 
 #[tokio::test]
