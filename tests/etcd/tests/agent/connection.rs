@@ -119,7 +119,8 @@ mod slow {
             for (flags, code, cause) in [
                 ("", "SourceAuthFailed", "--user is not set"),
                 ("--user root:hunter1", "SourceAuthFailed", "invalid user ID or password"),
-                ("--user root --password-file missing", "SourceAuthFailed", "--password-file missing"),
+                ("--user root --password-file ./missing", "SourceAuthFailed", "--password-file ./missing"),
+                ("--user root --password-file hunter2", "SourceAuthFailed", "--password-file <hidden"),
                 ("--user nobody:hunter1", "SourcePermissionDenied", "root role"),
                 ("--user reader --password hunter1", "SourcePermissionDenied", "root role"),
             ] {
