@@ -247,6 +247,8 @@ mod slow {
 
         let gate =
             etcd_faults.iter().fold(LogGate::new(), |gate, code| gate.allow(code, "members are killed and cut off"));
-        store_faults.iter().fold(gate, |gate, code| gate.allow(code, "the store fails, and writers are frozen"))
+        let gate =
+            store_faults.iter().fold(gate, |gate, code| gate.allow(code, "the store fails, and writers are frozen"));
+        gate.allow("BackupPending", "a restarted agent reports a long first read of the slow store")
     }
 }
