@@ -23,7 +23,7 @@ pub enum Host {
 
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum HostError {
-    #[error("{0:?} is neither a DNS name nor an IP address")]
+    #[error("{0:?} is neither a DNS name nor an IP address{advice}", advice = what_to_write(.0))]
     Invalid(String),
     /// A SAN cannot contain a port.
     #[error("{0:?} includes a port; specify only the host")]
@@ -61,8 +61,23 @@ impl FromStr for Host {
             return Ok(Self::Dns(name));
         }
         let port = text.rsplit_once(':').is_some_and(|(host, port)| !host.is_empty() && port.parse::<u16>().is_ok());
-        Err(if port { HostError::Port(text.into()) } else { HostError::Invalid(text.into()) })
+        let is_url = text.contains("://");
+        Err(if port && !is_url { HostError::Port(text.into()) } else { HostError::Invalid(text.into()) })
     }
+}
+
+/// Returns what to append to the error for a URL or a CIDR block.
+fn what_to_write(text: &str) -> String {
+    if let Some((_, rest)) = text.split_once("://") {
+        let authority = rest.split('/').next().unwrap_or_default();
+        let without_port = authority.rsplit_once(':').map_or(authority, |(host, _)| host);
+        let host = authority.parse::<Host>().or_else(|_| without_port.parse::<Host>());
+        let example = host.ok().map_or_default(|host| format!(", {host}"));
+        return format!("; specify only the URL's host{example}");
+    }
+
+    let is_cidr = text.split_once('/').is_some_and(|(address, _)| address.parse::<IpAddr>().is_ok());
+    if is_cidr { "; a certificate cannot cover a range, so list each address".into() } else { String::new() }
 }
 
 /// Returns whether `name` is a valid DNS name. Labels may contain letters, digits, `-` and also `_`, which real host
@@ -124,13 +139,27 @@ mod tests {
             ("-a.example", "\"-a.example\" is neither a DNS name nor an IP address"),
             ("a..b", "\"a..b\" is neither a DNS name nor an IP address"),
             ("a.*.b", "\"a.*.b\" is neither a DNS name nor an IP address"),
-            ("https://a", "\"https://a\" is neither a DNS name nor an IP address"),
             (".", "\".\" is neither a DNS name nor an IP address"),
         ] {
             assert_eq!(text.parse::<Host>().unwrap_err().to_string(), expected);
         }
         assert!(format!("{}a", "a.".repeat(127)).parse::<Host>().is_err());
         assert!(format!("{}.a", "b".repeat(64)).parse::<Host>().is_err());
+    }
+
+    #[test]
+    fn a_url_or_a_cidr_block_is_answered_with_what_to_write() {
+        for (text, expected) in [
+            ("https://10.0.0.1:2379", "the URL's host, 10.0.0.1"),
+            ("https://etcd.example/health", "the URL's host, etcd.example"),
+            ("https://[fd00::1]:2379", "the URL's host, fd00::1"),
+            ("https://", "the URL's host"),
+            ("10.0.0.0/24", "list each address"),
+            ("fd00::/64", "list each address"),
+        ] {
+            let message = text.parse::<Host>().unwrap_err().to_string();
+            assert!(message.ends_with(expected), "{message}");
+        }
     }
 
     #[test]

@@ -286,9 +286,15 @@ fn ca_certificates(all: &[ParsedFile]) -> impl Iterator<Item = (&Utf8Path, &Cert
 }
 
 fn describe_error(certificate: &Certificate, error: &rustls::Error) -> String {
-    match certificate.version {
-        3 => error.to_string(),
-        version => format!("X.509 version {version}: strict verifiers require version 3"),
+    use rustls::CertificateError::{BadSignature, UnsupportedSignatureAlgorithmForPublicKeyContext as OtherKeyType};
+
+    match (certificate.version, error) {
+        // A signature is checked only against a CA that has the issuer's name.
+        (3, rustls::Error::InvalidCertificate(BadSignature | OtherKeyType { .. })) => {
+            "signed by another CA with the same name".into()
+        }
+        (3, _) => error.to_string(),
+        (version, _) => format!("X.509 version {version}: strict verifiers require version 3"),
     }
 }
 

@@ -12,7 +12,7 @@ use e2d_runtime::config::{RouteError, default_route_address};
 use jiff::Timestamp;
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// Flags for the CA, the key algorithm and the output directory.
 #[derive(Debug, Clone, Args)]
@@ -123,9 +123,27 @@ impl IssuerArgs {
             Failure::failed_with_hint(error, "check --ca-cert and --ca-key, or create a CA with `e2d pki init`")
                 .reason(Code::CaUnusable)
         })?;
+
+        let hosts_before = self.existing_hosts(wanted);
         let outcome =
             issue::run(&self.output_dir, wanted, &ca, None, now).map_err(failure(Code::CertificateIssueFailed))?;
+
+        let hosts_after = self.existing_hosts(wanted);
+        let dropped: Vec<String> = hosts_before.difference(&hosts_after).map(ToString::to_string).collect();
+        if !dropped.is_empty() {
+            output::note(&format!(
+                "the replaced certificates were valid for {}, and the new ones are not; if that is another node, give \
+                 each node its own --output-dir",
+                dropped.join(", ")
+            ));
+        }
         print(&self.output_dir, &outcome)
+    }
+
+    /// Returns the SANs that these certificates have in the output directory.
+    fn existing_hosts(&self, leaves: &[Leaf]) -> BTreeSet<Host> {
+        let certificates = leaves.iter().filter_map(|leaf| self.existing_certificate(&leaf.stem));
+        certificates.flat_map(|certificate| certificate.hosts).collect()
     }
 
     /// Returns the certificate `STEM.crt` in the output directory, if it exists and parses.

@@ -6,7 +6,7 @@ use crate::exit::Failure;
 use crate::output::{self, Format, Table};
 use camino::Utf8PathBuf;
 use clap::Args;
-use e2d_pki::inspect::{inspect, problems};
+use e2d_pki::inspect::{CertificateReport, Content, Inspection, Problem, Verdict, inspect, problems};
 use e2d_terminal::conventions::Flags as _;
 use jiff::Timestamp;
 use std::collections::BTreeSet;
@@ -59,13 +59,44 @@ impl VerifyArgs {
             output::print(&table.wrapped())?;
         }
 
-        let hint =
-            "`e2d pki renew` reissues certificates that are expiring or not yet valid; `e2d pki inspect` shows details";
+        let hint = remedies(&inspection, &problems, now);
         match problems.len() {
             0 => Ok(()),
             count => {
                 Err(Failure::failed_with_hint(ProblemsFoundError(count), hint).reason(Code::CertificateCheckFailed))
             }
         }
+    }
+}
+
+/// Names only the commands that would replace one of the certificates with a problem.
+fn remedies(inspection: &Inspection, problems: &[Problem], now: Timestamp) -> String {
+    let files = inspection.files.iter().filter(|file| problems.iter().any(|problem| problem.path == file.path));
+    let reports = files.filter_map(|file| match &file.content {
+        Content::Certificates { certificates } => certificates.first(),
+        _ => None,
+    });
+    let leaves: Vec<&CertificateReport> = reports.filter(|report| !report.certificate.is_authority).collect();
+
+    let mut remedies = Vec::new();
+    if leaves.iter().any(|leaf| is_due(leaf, now)) {
+        remedies.push("`e2d pki renew` reissues certificates that are expiring or not yet valid");
+    }
+    if leaves.iter().any(|leaf| matches!(leaf.verdict, Verdict::Refused(_))) {
+        remedies.push("`e2d pki gencerts` and `e2d pki issue` reissue certificates from the current CA");
+    }
+    remedies.push("`e2d pki inspect` shows details");
+    remedies.join("; ")
+}
+
+/// Renewal starts when a third of the lifetime is left.
+fn is_due(leaf: &CertificateReport, now: Timestamp) -> bool {
+    let validity = leaf.certificate.validity;
+    let lifetime = validity.not_after.duration_since(validity.not_before);
+
+    match leaf.verdict {
+        Verdict::Expired | Verdict::NotYetValid => true,
+        Verdict::Trusted(_) => validity.not_after.duration_since(now) < lifetime / 3,
+        _ => false,
     }
 }

@@ -155,6 +155,27 @@ fn gencerts_keeps_omitted_settings_and_reports_changes() {
     assert_results(&gencerts(&["--hosts", "10.0.0.1"]), "  kept  ", 3);
     let moved = gencerts(&["--hosts", "10.0.0.2"]);
     assert_eq!((moved.code, moved.rows().matches("previous certificate: SANs changed").count()), (0, 2), "{moved:#?}");
+    assert!(moved.stderr.contains("valid for 10.0.0.1, and") && moved.stderr.contains("--output-dir"), "{moved:#?}");
+    assert_eq!(gencerts(&["--hosts", "10.0.0.2,10.0.0.3"]).stderr, "", "no host was dropped");
+}
+
+/// rustls reports another error if the type of the CA's key has changed too.
+#[test]
+fn verify_recognizes_the_certificates_of_a_recreated_ca() {
+    let dir = with_ca();
+    let path = dir.path();
+    assert_eq!(pki(path, &["gencerts", "--hosts", "10.0.0.1", "--key-type", "ecdsa"]).code, 0);
+
+    for init in [&["init", "--key-type", "ecdsa"][..], &["init"]] {
+        fs::remove_file(path.join("ca.crt")).unwrap();
+        fs::remove_file(path.join("ca.key")).unwrap();
+        assert_eq!(pki(path, init).code, 0);
+
+        let output = pki(path, &["verify"]);
+
+        assert_error(&output, 1, "CertificateCheckFailed", "hint: `e2d pki gencerts`");
+        assert_eq!(output.rows().matches("another CA with the same name").count(), 3, "{output:#?}");
+    }
 }
 
 /// `verify` succeeds only if it found something to check, and it follows symlinks.
