@@ -14,7 +14,7 @@ use camino::Utf8Path;
 use clap::Args;
 use e2d_runtime::config::duration;
 use e2d_runtime::proto::end_request::Will;
-use e2d_runtime::proto::{EndReply, EndRequest, Lineage, StatusReply};
+use e2d_runtime::proto::{EndReply, EndRequest, Lineage, Peer, StatusReply};
 use e2d_runtime::status::code::Code;
 use e2d_runtime::status::render;
 use e2d_terminal::conventions::Flags as _;
@@ -99,7 +99,7 @@ pub(super) async fn submit(socket: &Utf8Path, request: EndRequest) -> Result<End
 /// Polls the local daemon until a pause, resume, restore or recovery completes, then prints the result. `seq` is the
 /// sequence number of the lineage object that recorded the request.
 ///
-/// A pause is complete when the cluster is paused, and any other request when it is live and this node serves clients.
+/// A pause is complete when the cluster is paused, and any other request when it is live and serves clients.
 /// Fails if a later request overrides a pause, or after `timeout`, which does not cancel the request.
 pub(super) async fn follow(
     socket: &Utf8Path,
@@ -119,8 +119,7 @@ pub(super) async fn follow(
 
         // Until the daemon has read that lineage object, its status describes the time before the request.
         let has_seen_request = lineage.seq >= seq;
-        let is_open = status.serves && status.etcd == "open";
-        let is_done = if is_pause { state == "paused" } else { state == "live" && is_open };
+        let is_done = if is_pause { state == "paused" } else { state == "live" && is_served(&status) };
         if has_seen_request && is_done {
             if is_pause {
                 wait_for_replica(socket, status.clone(), &mut progress, timeout).await;
@@ -155,6 +154,19 @@ pub(super) async fn follow(
     }
 }
 
+/// Returns whether this node serves clients, or is a spare of a cluster that does.
+fn is_served(status: &StatusReply) -> bool {
+    (status.serves && status.etcd == "open") || serving_peer_of_spare(status).is_some()
+}
+
+/// Returns a member that serves, if this node is a spare, as it can be after a recovery or a restore.
+fn serving_peer_of_spare(status: &StatusReply) -> Option<&Peer> {
+    let spare_codes = [CoreCode::ClusterFull, CoreCode::NodeDrained].map(|code| code.to_string());
+    let is_spare = status.waiting.iter().any(|wait| spare_codes.contains(&wait.reason));
+
+    status.peers.iter().find(|peer| is_spare && peer.alive && peer.etcd == "open" && peer.serves == Some(true))
+}
+
 fn lacks_quorum(status: &StatusReply) -> bool {
     status.waiting.first().is_some_and(|wait| wait.reason == CoreCode::QuorumLost.to_string())
 }
@@ -187,7 +199,14 @@ fn is_store_local(status: &StatusReply, socket: &Utf8Path) -> bool {
 fn outcome(status: &StatusReply, lineage: &Lineage, is_store_local: bool) -> String {
     let Lineage { epoch, archive, revision, .. } = lineage;
     if lineage.state != "paused" {
-        return format!("epoch {epoch} is live and serving at revision {}\n", status.revision);
+        return match serving_peer_of_spare(status) {
+            Some(Peer { revision, client_url, .. }) => {
+                format!(
+                    "epoch {epoch} is live and serving at revision {revision} on {client_url}; this node is a spare\n"
+                )
+            }
+            None => format!("epoch {epoch} is live and serving at revision {}\n", status.revision),
+        };
     }
     let advice = if is_store_local {
         "you can shut down the machine, but keep its disk, which holds the backup store"
@@ -198,4 +217,38 @@ fn outcome(status: &StatusReply, lineage: &Lineage, is_store_local: bool) -> Str
         "epoch {epoch} is paused at revision {revision}\nfinal snapshot: {archive}\n\
          {advice}; `e2d resume` restarts the cluster\n"
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use e2d_runtime::proto::Condition;
+
+    fn waiting_node(reason: CoreCode, does_peer_serve: bool) -> StatusReply {
+        let peer = Peer {
+            alive: true,
+            etcd: "open".into(),
+            serves: Some(does_peer_serve),
+            revision: 7,
+            client_url: "http://10.0.0.2:2379".into(),
+            ..Peer::default()
+        };
+        let wait = Condition { reason: reason.to_string(), ..Condition::default() };
+        StatusReply { waiting: vec![wait], peers: vec![peer], ..StatusReply::default() }
+    }
+
+    #[test]
+    fn a_request_on_a_spare_is_complete_once_a_member_serves() {
+        let spare = waiting_node(CoreCode::ClusterFull, true);
+        let live = Lineage { epoch: 2, state: "live".into(), ..Lineage::default() };
+
+        assert!(is_served(&spare));
+        assert_eq!(
+            outcome(&spare, &live, false),
+            "epoch 2 is live and serving at revision 7 on http://10.0.0.2:2379; this node is a spare\n"
+        );
+
+        assert!(!is_served(&waiting_node(CoreCode::ClusterFull, false)));
+        assert!(!is_served(&waiting_node(CoreCode::JoinPending, true)), "this node is about to serve");
+    }
 }
