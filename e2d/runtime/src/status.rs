@@ -19,6 +19,7 @@ pub mod label;
 pub(crate) mod live;
 pub(crate) mod members;
 pub mod metrics;
+pub(crate) mod mismatches;
 pub mod names;
 pub(crate) mod notes;
 pub mod offline;

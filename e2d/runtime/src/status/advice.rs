@@ -2,23 +2,45 @@
 //!
 //! Only advice that depends on run-time values is here. The rest is in `codes.toml`.
 
+use super::mismatches;
 use crate::code::remedy::{self, Row};
-use e2d_core::base::id::{Epoch, LineageId, NodeId};
+use e2d_core::base::id::{Epoch, LineageId, MemberId, NodeId};
 use e2d_core::base::quorum;
 use e2d_core::decision::reason::Reason;
 use e2d_core::decision::wait::{Blocked, Wait};
 use e2d_core::observe::World;
-use e2d_core::state::lineage::StoredMember;
+use e2d_core::state::lineage::{LineageState, StoredMember};
 use e2d_core::state::node_details::BootstrapVeto;
 use std::collections::BTreeSet;
 
 /// Lists the advice for all current waits.
 pub(super) fn advice(world: &World, blocked: &[Blocked], replica_url: &str) -> Vec<String> {
+    // The advice of the waits themselves would treat the symptom.
+    if let Some(mistake) = differing_setting(world) {
+        return vec![mistake];
+    }
+
     let advise = |Blocked { wait, .. }: &Blocked| match *wait {
         Wait::BootstrapVetoed { peer, veto } => vec![veto_advice(peer, veto, replica_url)],
         _ => replica_remedy(&wait.released(), replica_url).into_iter().chain(remedies(world, wait)).collect(),
     };
     blocked.iter().flat_map(advise).collect()
+}
+
+/// Names a setting in which the nodes differ, while they try to start their first cluster.
+fn differing_setting(world: &World) -> Option<String> {
+    let is_first_start =
+        world.lineage().is_none_or(|known| known.epoch == Epoch(1) && known.state == LineageState::Forming);
+    if !is_first_start || world.runs().is_some() {
+        return None;
+    }
+
+    world.peer_states().find_map(|(_, peer)| mismatches::differing_setting(world.policy.has_store, world.size(), peer))
+}
+
+fn added_voter(world: &World) -> Option<String> {
+    let stored: Vec<MemberId> = world.lineage()?.members.iter().map(|member| member.member).collect();
+    mismatches::added_voter(&world.etcd.members.as_ref()?.value, &stored)
 }
 
 /// `replica` is the URL of the local node's replica.
@@ -67,7 +89,8 @@ fn remedies(world: &World, wait: &Wait) -> Vec<String> {
         Reason::AnswersMissing { away, .. } if !away.is_empty() => {
             away.iter().filter_map(|node| reattach(world, *node)).chain(quorum_advice(world, away)).collect()
         }
-        Reason::NoQuorum | Reason::AnswersMissing { .. } | Reason::NotProvedGone(_) => quorum_advice(world, &[]),
+        Reason::NoQuorum => added_voter(world).into_iter().chain(quorum_advice(world, &[])).collect(),
+        Reason::AnswersMissing { .. } | Reason::NotProvedGone(_) => quorum_advice(world, &[]),
 
         Reason::BackupsWithoutLineage | Reason::NothingToFollow(_) => orphaned_backups_advice(world),
         _ if let (Wait::NewerEpochInBackups(newer), Some(own)) = (wait, world.state.place) => {
@@ -194,6 +217,11 @@ fn quorum_advice(world: &World, moved: &[NodeId]) -> Vec<String> {
         lineage.members.iter().filter(|member| !is_reachable(member) && !is_moved(member)).collect();
     if lost.is_empty() || quorum::reached(reachable, total) {
         return Vec::new();
+    }
+
+    // Such a member is not lost, so the advice below would replace a healthy cluster.
+    if let Some(advice) = lost.iter().find_map(|lost| mismatches::loopback_member(&world.me.peer_url, &lost.peer_url)) {
+        return vec![advice];
     }
 
     let descriptions = lost.iter().map(|member| {

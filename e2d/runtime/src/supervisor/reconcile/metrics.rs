@@ -5,14 +5,14 @@ use crate::code::Code;
 use crate::node::key_files::CertificatesInUse;
 use crate::status::metrics::{PublishedState, Stats};
 use crate::status::proof::Proof;
-use crate::status::{full_disk, live};
+use crate::status::{full_disk, live, mismatches};
 use e2d_core::base::code::Code as CoreCode;
 use e2d_core::base::time::Moment;
 use e2d_core::decision::action::{Action, Kind};
 use e2d_core::decision::reason::Reason;
 use e2d_core::decision::report::{Line, Report};
 use e2d_core::decision::wait::Blocked;
-use e2d_core::observe::{Failure, Policy, Process};
+use e2d_core::observe::{Failure, Gate, Policy, Process};
 use e2d_core::plan::{Verdict, resync};
 use e2d_gossip::{Rejection, State, View};
 use std::sync::Arc;
@@ -22,8 +22,8 @@ use tokio::time::Instant;
 
 /// A peer that goes down this soon after its last message left gracefully, so no failure was detected.
 const GRACEFUL_LEAVE: Duration = Duration::from_millis(500);
-/// How long a running etcd may fail to serve before this node's source addresses are checked.
-const SOURCE_CHECK_AFTER: Duration = Duration::from_secs(10);
+/// How long a running etcd may fail to serve before the network is suspected.
+const NETWORK_CHECK_AFTER: Duration = Duration::from_secs(10);
 
 /// What the admin API and the metrics endpoint report, and the state needed to compute it.
 pub(super) struct Metrics {
@@ -151,9 +151,7 @@ impl Reconciler {
         let (Some(certificates), world) = (&self.context.certificates, &self.world) else { return Vec::new() };
         // NAT can hide a wrong source address, so report one only while etcd fails to serve.
         let is_failing = match world.etcd.process {
-            Process::Running { since, .. } => {
-                world.now.since(self.metrics.served_at.unwrap_or(since).max(since)) >= SOURCE_CHECK_AFTER
-            }
+            Process::Running { .. } => self.runs_without_serving(),
             _ => world.failures.get(&Kind::Start).is_some_and(|failure| is_crash_loop(failure, self.metrics.served_at)),
         };
         let mut messages = Vec::new();
@@ -163,6 +161,24 @@ impl Reconciler {
         }
         messages.extend(certificates.rejections());
         messages
+    }
+
+    /// Returns whether etcd runs, and has not served for longer than a start or an election takes.
+    fn runs_without_serving(&self) -> bool {
+        let Process::Running { since, .. } = self.world.etcd.process else { return false };
+        self.world.now.since(self.metrics.served_at.unwrap_or(since).max(since)) >= NETWORK_CHECK_AFTER
+    }
+
+    /// Explains a lack of quorum among running members, unless their certificates or etcd's authentication do.
+    fn unconnected_members(&self) -> Option<String> {
+        let has_other_cause =
+            self.world.etcd.locked || !self.context.degraded.messages(Code::PeerCertificateRejected).is_empty();
+        if has_other_cause || self.world.runs() != Some(Gate::Open) || !self.runs_without_serving() {
+            return None;
+        }
+
+        let peers: Vec<_> = self.world.peer_states().map(|(_, state)| state).collect();
+        mismatches::unconnected_members(self.world.size(), &peers, self.context.config.network.peer().port())
     }
 
     /// Explains a wait for other nodes, if some have sent gossip with another key or pool.
@@ -179,7 +195,8 @@ impl Reconciler {
             ),
             Verdict::Wait(Reason::NodesMissing { .. }) if !self.world.serves() => Some(
                 "another node has sent gossip that this one cannot decrypt; give all nodes the same gossip key (or CA \
-                 key, without one) and the same gossip pool, and restart those that differ",
+                 key, without one) and the same gossip pool, and restart those that differ; a node with --insecure in \
+                 place of the TLS flags has no CA key",
             ),
             _ => None,
         };
@@ -206,6 +223,7 @@ impl Reconciler {
         advice.extend(self.ca_change.advice());
         advice.extend(self.gossip.pool_advice());
         advice.extend(self.unreadable_gossip(report));
+        advice.extend(self.unconnected_members());
         // An unreadable replica blocks a bootstrap, so this error matters only until a cluster exists.
         if self.world.lineage().is_none() {
             advice.extend(self.backups.replica_error.clone());
