@@ -121,7 +121,10 @@ where
     match (status, code.as_str()) {
         // A conditional write found that the object has been created, changed or deleted.
         (412, _) | (404, "NoSuchKey") => StoreError::Conflict { object },
-        (401 | 403, _) | (400, "ExpiredToken" | "InvalidToken") => StoreError::Denied { object, source },
+        // versitygw answers an unknown access key with 404.
+        (401 | 403, _) | (400, "ExpiredToken" | "InvalidToken") | (404, "XAdminUserNotFound") => {
+            StoreError::Denied { object, source }
+        }
         // These two must precede the arm that treats every 5xx status as transient.
         (501, _) => StoreError::Malformed { object, source },
         (507, _) | (_, "QuotaExceeded" | "XMinioStorageFull") => StoreError::Full { object, source },

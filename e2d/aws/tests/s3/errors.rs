@@ -203,8 +203,8 @@ mod slow {
         let mut bucket = Fixture::versitygw("refusals")?;
         let good = test_options(bucket.server.endpoint());
         let wrong = AwsOptions { key: Some((S3Server::KEY.to_owned(), "wrong".into())), ..good.clone() };
+        let unknown = AwsOptions { key: Some(("unknown".to_owned(), "wrong".into())), ..good.clone() };
         let missing = S3Store::new(Bucket::new("missing/folder")?, good);
-        let denied = S3Store::new(Bucket::new(S3Server::BUCKET)?, wrong);
         for error in operation_errors(&missing).await? {
             let message = format!("{error:?}");
             ensure!(
@@ -212,8 +212,11 @@ mod slow {
                 "{message}"
             );
         }
-        for error in operation_errors(&denied).await? {
-            ensure!(matches!(error, Some(StoreError::Denied { .. })), "{error:?}");
+        for credentials in [wrong, unknown] {
+            let denied = S3Store::new(Bucket::new(S3Server::BUCKET)?, credentials);
+            for error in operation_errors(&denied).await? {
+                ensure!(matches!(error, Some(StoreError::Denied { .. })), "{error:?}");
+            }
         }
         let store = store(bucket.server.endpoint(), "down")?;
         ensure!(store.get(&Key::new("lineage")?, 100).await?.is_none());
