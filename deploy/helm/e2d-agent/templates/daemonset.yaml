@@ -29,6 +29,16 @@
   {{- end }}
 {{- end }}
 
+{{- /* The value may be the file's content, so the error omits it. */}}
+{{- range $name, $path := pick .Values.etcd "cacert" "cert" "key" }}
+  {{- if not (hasPrefix "/" $path) }}
+    {{- fail (printf "etcd.%s is an absolute path on the nodes; for files on your own machine, put them into a Secret, and set etcd.tlsSecret" $name) }}
+  {{- end }}
+{{- end }}
+{{- if not (regexMatch "^(/.+)?$" ($undo.encryptionConfig | default "")) }}
+  {{- fail "undo.encryptionConfig is an absolute path on the nodes; for a file on your own machine, put it into a Secret, and set undo.encryptionSecret" }}
+{{- end }}
+
 {{- /* A node of an etcd without TLS may lack kubeadm's files, and then could not start the Pod. */}}
 {{- $endpoints := include "e2d-agent.endpoints" .Values }}
 {{- $mayBeOverridden := or (hasKey (.Values.env | default dict) "E2D_ENDPOINTS") .Values.extraEnv }}

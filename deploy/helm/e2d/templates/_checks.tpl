@@ -20,7 +20,14 @@
     {{- fail "env maps names to values, as in `env: {NAME: value}`; put a list into extraEnv" }}
   {{- end }}
   {{- if not (regexMatch "^[0-9.]+[MGT]i?$" (toString .persistence.size)) }}
-    {{- fail "persistence.size must be a Kubernetes quantity with a unit, such as 8Gi" }}
+    {{- fail "persistence.size must be a Kubernetes quantity with a unit, such as 20Gi" }}
+  {{- end }}
+  {{- range $name, $peers := pick .networkPolicy "clients" "monitoring" }}
+    {{- range $peers }}
+      {{- if not (kindIs "map" .) }}
+        {{- fail (printf "networkPolicy.%s lists entries of a NetworkPolicy's `from`, such as a podSelector; for a network, use: --set 'networkPolicy.%s[0].ipBlock.cidr=10.0.0.0/8'" $name $name) }}
+      {{- end }}
+    {{- end }}
   {{- end }}
 
   {{- /* The value may be the key or the password itself, so the error omits it. A schema's error would not. */}}

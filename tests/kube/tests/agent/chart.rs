@@ -263,12 +263,15 @@ fn the_notes_warn_only_about_values_that_are_probably_wrong() -> Result<()> {
     let cluster_dns = "--set=dnsPolicy=ClusterFirstWithHostNet";
     let workers = r#"--set-json=nodeSelector={"node-role.kubernetes.io/control-plane": null, "e2d-agent": "true"}"#;
 
-    let cases: [(&[&str], Option<&str>); 12] = [
+    let cases: [(&[&str], Option<&str>); 15] = [
         (&[], None),
         (&[file_store], Some("on none of the Pods' volumes")),
         (&[file_store, mount], None),
         (&["--set=snapshotUrl=file:///var/lib/e2d-agent/backups/"], Some("on each node's own disk")),
         (&["--set=image=localhost/e2d:1"], Some("no registry serves")),
+        (&["--set=image=quay.io/coreos/etcd:v3.6.4"], Some("plain etcd image")),
+        (&["--set=image=example.com/etcd:0.4.0-etcd-3.6.16"], None),
+        (&["--set=keySecret=Made_Up"], Some("keySecret is not a valid name")),
         (&["--set=env.AWS_SECRET_ACCESS_KEY=abc"], Some("in plain text")),
         (&["--set=env.AWS_REGION=eu-west-1"], None),
         (&[service, workers], Some("dnsPolicy=ClusterFirstWithHostNet")),
@@ -323,11 +326,13 @@ fn a_key_in_place_of_its_secrets_name_is_refused_and_not_printed() {
 
 #[test]
 fn missing_misspelt_and_mistyped_values_are_refused_by_name() -> Result<()> {
-    let cases: [(&[&str], &str); 8] = [
+    let cases: [(&[&str], &str); 10] = [
         (&["template"], "snapshotUrl"),
         (&["template", "--set=snapshotUrl=bucket"], "snapshotUrl must be"),
         (&["template", STORE, "--set=allowWrite=true"], "allowWrite"),
         (&["template", STORE, "--set=env.E2D_ACCEPT_CLUSTER_ID=1234"], "E2D_ACCEPT_CLUSTER_ID"),
+        (&["template", STORE, "--set=undo.encryptionConfig=./keys.yaml"], "set undo.encryptionSecret"),
+        (&["template", STORE, "--set=etcd.cacert=ca.crt"], "set etcd.tlsSecret"),
         (&["template", STORE, "--set=dataVolume=disk"], "dataVolume"),
         (&["template", STORE, "--set=updateStrategy.rollingUpdate.maxSurge=1"], "maxSurge"),
         (&["template", STORE, "--set=undo.enabled=true,image=mirror/agent"], "undo.image"),

@@ -87,8 +87,9 @@ fn bad_values_fail_with_their_cause() -> Result<()> {
         (json!({"keySecret": "q83vEjRWeJq83vEjRWeJq80="}), "keySecret is the name of a Secret"),
         (json!({"image": {"repository": "e2d"}}), "image=REPOSITORY:TAG"),
         (json!({"env": [{"name": "A", "value": "b"}]}), "extraEnv"),
-        (json!({"persistence": {"size": "8GB"}}), "8Gi"),
-        (json!({"persistence": {"size": 20}}), "8Gi"),
+        (json!({"persistence": {"size": "8GB"}}), "20Gi"),
+        (json!({"persistence": {"size": 20}}), "20Gi"),
+        (json!({"networkPolicy": {"clients": ["10.0.0.0/8"]}}), "clients[0].ipBlock.cidr="),
         (json!({"fullnameOverride": "a".repeat(53)}), "at most 52"),
         (json!({"tls": {"secret": "a", "issuerRef": {"name": "b"}}}), "not both"),
         (json!({"tls": {"secret": "a", "enabled": false}}), "tls.enabled=true"),
@@ -154,9 +155,12 @@ fn the_notes_warn_only_about_values_that_are_probably_wrong() -> Result<()> {
     let global_class = "--set=global.storageClass=fast";
     let without_tls = "--set=tls.enabled=false";
 
-    let cases: [(&[&str], Option<&str>); 8] = [
+    let cases: [(&[&str], Option<&str>); 11] = [
         (&[], None),
         (&["--set=image=localhost/e2d:1"], Some("no registry serves")),
+        (&["--set=image=quay.io/coreos/etcd:v3.6.4"], Some("plain etcd image")),
+        (&["--set=image=example.com/etcd:0.4.0-etcd-3.6.16"], None),
+        (&["--set=auth.secret=Made_Up"], Some("auth.secret is not a valid name")),
         (&["--set=env.AWS_SECRET_ACCESS_KEY=abc"], Some("in plain text")),
         (&["--set=env.AWS_REGION=eu-west-1"], None),
         (&[global_class], Some("--set persistence.storageClassName=fast")),
