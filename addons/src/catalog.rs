@@ -92,7 +92,8 @@ pub fn catalog(settings: &Settings) -> Result<Vec<Addon>> {
     let addons = addons.collect::<Result<Vec<_>>>()?;
     let names: Vec<&str> = addons.iter().map(|addon| addon.name).collect();
     let images: Vec<&str> = addons.iter().flat_map(|addon| addon.images.keys()).map(String::as_str).collect();
-    check_keys("addons.enabled", &settings.enabled, &names)?;
+    check_keys("addons.enabled", &settings.enabled, &names)
+        .map_err(|error| Error::invalid(format!("{error}; to install anything else, use `extra_helm_charts`")))?;
     check_keys("addons.images", &settings.images, &images)?;
     Ok(addons)
 }

@@ -44,6 +44,9 @@ impl Chart {
                 "repo must be an https://, http:// or oci:// URL without credentials or a query",
             ));
         }
+        if let Some((_, name)) = self.name.rsplit_once('/') {
+            return Err(Error::invalid(format!("`repo` already names the repository; write `chart: {name}`")));
+        }
         let is_version = self.version.chars().all(|c| c.is_ascii_alphanumeric() || ".-+^~<>=*|, ".contains(c));
         syntax::require(is_version && !self.version.is_empty(), "version", &self.version, "a chart version")?;
         syntax::require(self.name.len() <= 53, "chart", &self.name, "a release name of at most 53 characters").map(drop)

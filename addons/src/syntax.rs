@@ -44,6 +44,15 @@ pub(crate) fn is_account(text: &str) -> bool {
 }
 
 pub(crate) fn role_arn<'a>(field: &str, text: &'a str) -> Result<&'a str> {
+    // `aws sts get-caller-identity` prints a session's ARN, which lacks the role's path.
+    if let Some((_, session)) = text.split_once(":assumed-role/")
+        && let Some((role, _)) = session.split_once('/')
+        && is_word(role, "+=,.@_-")
+    {
+        let command = format!("aws iam get-role --role-name {role} --query Role.Arn");
+        return require(false, field, text, &format!("an IAM role ARN, but a session's; use what `{command}` prints"));
+    }
+
     let parts: Vec<&str> = text.split(':').collect();
     let is_role =
         matches!(parts[..], ["arn", _, "iam", "", account, role] if is_account(account) && role.starts_with("role/"));

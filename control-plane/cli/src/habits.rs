@@ -30,6 +30,10 @@ pub(super) const HABITS: &[Habit] = &[
         &["rollback", "snapshot restore"],
         "`control-plane undo` restores some objects, and `control-plane restore` the whole cluster",
     ),
+    Habit::new(
+        &["addons enable", "addons disable", "addons install", "addons uninstall"],
+        "set `addons.enabled.NAME` or `extra_helm_charts` in the cluster file, and run `control-plane addons apply`",
+    ),
     Habit::new(&["-A", "--all-namespaces"], "without `--namespace`, this command shows all namespaces")
         .only_with("summary"),
     Habit::new(

@@ -8,6 +8,7 @@ use clap::Args;
 use control_plane_runtime::cluster::{self, versions};
 use control_plane_runtime::code::Code;
 use control_plane_runtime::error::Coded;
+use control_plane_runtime::support::progress;
 use e2d_support::durable;
 use e2d_terminal::conventions::Flags as _;
 use e2d_terminal::exit::Failure;
@@ -21,7 +22,8 @@ use std::net::Ipv4Addr;
 const INSTANCE_TYPE: &str = "t3.large";
 
 const DEFAULT_VPC: &str = "\
-# The default VPC has only public subnets, so every machine gets a public address. For private ones, set `subnet_ids`.
+# The default VPC has only public subnets, so every machine gets a public address.
+# For private ones, replace `vpc_id` with `subnet_ids`.
 vpc_id: default";
 const SUBNETS: &str =
     "# Private subnets with outbound internet access, one availability zone per controller.\nsubnet_ids:";
@@ -87,12 +89,12 @@ impl InitArgs {
             region = self.region
         ));
         if let Some(remark) = self.access_remark() {
-            output::note(remark);
+            progress::line(remark);
         }
 
         // In an unknown region, the file needs a field that has no flag.
         for error in file.clusters.iter().filter_map(|cluster| render_addons(&file, cluster).err()) {
-            output::note(&format!("warning: {path} needs an edit: {error}"));
+            progress::line(&format!("warning: {path} needs an edit: {error}"));
         }
         Ok(())
     }
@@ -104,8 +106,9 @@ impl InitArgs {
     /// Explains what `--allow`, or its absence, means if that may be a surprise.
     fn access_remark(&self) -> Option<&'static str> {
         let remark = if self.allow.is_empty() {
-            "Without --allow, the file has no workers, load balancer or web identity, and only the VPC can reach the API. \
-             For a complete cluster, delete the file and add `--allow CIDR` with the address that you connect from"
+            "note: Without --allow, the file has no workers, load balancer or web identity, and only the VPC can reach \
+             the API. For a complete cluster, delete the file and add `--allow CIDR` with the address that you connect \
+             from"
         } else if self.allow.iter().any(|cidr| cidr.prefix_len() == 0) {
             "warning: --allow 0.0.0.0/0 opens the API to every address. For a public site, narrow `api_access_cidrs` \
              and set `load_balancer.access_cidrs` instead"
@@ -159,6 +162,8 @@ fn network(text: &str) -> Result<Ipv4Net, String> {
     match cidr {
         Ok(cidr) if cidr == cidr.trunc() => Ok(cidr),
         Ok(cidr) => Err(format!("host bits are set; use {} for one address, or {}", cidr.addr(), cidr.trunc())),
-        Err(_) => Err("expected an IPv4 address or CIDR, such as 203.0.113.7 or 203.0.113.0/24".into()),
+        Err(_) => Err("expected an IPv4 address or CIDR, such as 203.0.113.7 or 203.0.113.0/24; \
+                       `curl -4 https://checkip.amazonaws.com` prints this machine's"
+            .into()),
     }
 }

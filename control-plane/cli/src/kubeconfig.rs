@@ -13,6 +13,7 @@ use control_plane_runtime::deploy::deployed::{Admin, Deployed, Target};
 use control_plane_runtime::deploy::kubeconfig::{self, CA_BUNDLE, Endpoint, SERVER_NAME};
 use control_plane_runtime::error::Coded;
 use control_plane_runtime::node::controller::{SharedSecrets, secret};
+use control_plane_undo::shell_command;
 use e2d_terminal::conventions::Flags as _;
 use e2d_terminal::exit::{Exit, Failure};
 use e2d_terminal::output;
@@ -96,7 +97,12 @@ impl KubeconfigArgs {
             endpoint.admin(&secrets, Some(&self.output))
         };
         text.and_then(|text| kubeconfig::write(&self.output, text)).map_err(failed)?;
-        output::print(&format!("{}\n", self.output))
+
+        let path = &self.output;
+        let get_nodes =
+            shell_command(&["kubectl", "--kubeconfig", path.as_str(), "--context", &name, "get", "nodes"], &[]);
+        output::note(&format!("wrote the file {path}; standard output has only its path. Next: {get_nodes}"));
+        output::print(&format!("{path}\n"))
     }
 
     /// Reads the secrets. For a cluster that `up` deployed, also finds a server that works from this machine.

@@ -26,7 +26,7 @@ pub struct TemplateArgs {
     #[arg(long, value_name = "NAME")]
     cluster: Option<String>,
     /// JSON file with the AWS account, VPC, subnets and AMI
-    #[arg(long, value_name = "FILE", required_unless_present = "placeholders")]
+    #[arg(long, value_name = "FILE")]
     facts: Option<Utf8PathBuf>,
     /// Use placeholder IDs instead of a facts file; the result is for review, not for deployment
     #[arg(long, conflicts_with = "facts")]
@@ -54,6 +54,14 @@ enum Stack {
 
 impl TemplateArgs {
     pub(super) fn run(self) -> Result<(), Failure> {
+        // clap's own error would name only one of the two flags.
+        if self.facts.is_none() && !self.placeholders {
+            return Err(super::usage(
+                "pass --placeholders to review the template, or --facts FILE to render it for an account; \
+                 docs/reference/facts.json is an example",
+            ));
+        }
+
         let file = read_cluster_file(&self.file)?;
         let (_, cluster) = select_cluster(&self.file, &file, self.cluster.as_deref())?;
         let (mut config, mut features) = self.settings(&file, cluster).map_err(failure)?;

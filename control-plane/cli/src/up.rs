@@ -114,6 +114,10 @@ impl PlanArgs {
             output::note(&format!("warning: {}: {problem}", Code::SuspiciousValue));
         }
 
+        if let Some(note) = region_note(&target.names.region, |name| std::env::var(name).ok()) {
+            output::note(&note);
+        }
+
         Ok(Options {
             package: self.package.clone(),
             update_image: self.update_image,
@@ -125,6 +129,14 @@ impl PlanArgs {
             restore_from: self.restore_from.as_deref().map(|path| replica_names(path, &target.name)).transpose()?,
         })
     }
+}
+
+/// Says that the file's region wins, if the AWS CLI would take another from the environment.
+fn region_note(region: &str, variable: impl Fn(&str) -> Option<String>) -> Option<String> {
+    let (name, other) = ["AWS_REGION", "AWS_DEFAULT_REGION"]
+        .into_iter()
+        .find_map(|name| Some((name, variable(name).filter(|value| !value.is_empty())?)))?;
+    (other != region).then(|| format!("{name} is {other:?}, but `region` in the cluster file decides: {region}"))
 }
 
 /// Returns the names of the replica of a file's only cluster, or else of its cluster `name`.
@@ -252,4 +264,22 @@ fn issuer_step(deployed: &Deployed) -> Option<String> {
         IssuerPhase::Active => return None,
     };
     Some(format!("Web identity is at step {step}. Next: `control-plane roll`, then `control-plane up` again"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_another_region_in_the_environment_is_noted() {
+        for (region, default_region, is_noted) in
+            [("", "", false), ("eu-west-1", "", true), ("", "eu-west-1", true), ("us-east-1", "eu-west-1", false)]
+        {
+            let note = region_note("us-east-1", |name| {
+                Some(String::from(if name == "AWS_REGION" { region } else { default_region }))
+            });
+
+            assert_eq!(note.is_some(), is_noted, "{region:?} and {default_region:?}: {note:?}");
+        }
+    }
 }

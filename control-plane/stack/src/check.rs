@@ -297,6 +297,11 @@ pub(crate) fn plain_text(field: &str, text: &str, limit: usize) -> Result<(), Er
 }
 
 fn bucket(name: &str) -> Result<(), Error> {
+    if let Some(location) = name.strip_prefix("s3://").or_else(|| name.strip_prefix("arn:aws:s3:::")) {
+        let bucket = location.split_once('/').map_or(location, |(bucket, _)| bucket);
+        return Err(Error::Invalid(format!("backups_bucket takes only a name; write `backups_bucket: {bucket}`")));
+    }
+
     let is_valid = (3..=63).contains(&name.len()) && is_dns_name(name);
     require(is_valid, "bucket name", name, "3-63 characters of a-z, 0-9, '.' and '-'; set `backups_bucket`")
 }

@@ -225,6 +225,24 @@ fn a_field_at_the_wrong_level_is_told_where_it_belongs() {
     }
 }
 
+#[test]
+fn another_tools_field_or_form_is_told_ours() {
+    for (line, expected) in [
+        ("node_groups: [{name: a, instanceType: t3.large}]", "`instance_types`?"),
+        ("node_groups: [{name: a, minSize: 1}]", "`min_size`?"),
+        ("node_groups: [{name: a, maxSize: 1}]", "`max_size`?"),
+        ("node_groups: [{name: a, desiredCapacity: 2}]", "use `min_size` and `max_size`"),
+        ("node_groups: [{name: a, max_size: 1, taints: [{key: gpu}]}]", "line 4 (taints): each item"),
+        ("node_groups:\n  - name: a\n    taints:\n    - key: gpu", "`KEY[=VALUE]:EFFECT`"),
+        ("extra_secrets: [{name: a, namespace: b, data: {}}]", "use `string_data`"),
+        ("addons: {enabled: {cert-manager: true}}", "`extra_helm_charts`"),
+    ] {
+        let error = read(&format!("{MINIMAL}  {line}\n")).unwrap_err();
+
+        assert!(error.contains(expected), "{expected:?} is not in {error}");
+    }
+}
+
 fn with_max_surge(value: &str) -> Result<ClusterFile, String> {
     read(&format!("{MINIMAL}  node_groups:\n  - name: web\n    max_size: 3\n    max_surge: {value}\n"))
 }

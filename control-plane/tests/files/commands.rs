@@ -181,3 +181,29 @@ fn an_invalid_pool_key_stops_neither_boot_nor_kubeconfig() {
     assert_eq!(installed(), before);
     workspace.run("kubeconfig --file clusters.yaml --secrets vault --server https://10.1.2.3 --output admin.yaml", 0);
 }
+
+#[test]
+fn kubeconfig_prints_its_path_and_notes_how_to_use_it() {
+    let workspace = controller();
+    workspace.run("secrets vault", 0);
+
+    let Run { stdout, stderr, .. } = workspace.run("kubeconfig --secrets vault --server https://10.1.2.3", 0);
+
+    assert_eq!(stdout, "kubeconfig\n");
+    assert!(stderr.contains("kubectl --kubeconfig kubeconfig --context prod get nodes"), "{stderr}");
+}
+
+#[test]
+fn a_mistaken_command_line_is_told_the_next_step() {
+    for (script, code, expected) in [
+        ("control-plane template", 2, "--placeholders to review the template, or --facts FILE"),
+        ("control-plane addons enable dashboard", 2, "`addons.enabled.NAME`"),
+        ("control-plane init --allow 2001:db8::5", 2, "checkip.amazonaws.com"),
+        ("control-plane init --allow 192.168.1.23", 0, "\nwarning: --allow has only private addresses"),
+        ("E2D_DATA_DIR=missing control-plane undo namespace/shop --context prod", 78, "leave out --kubeconfig"),
+    ] {
+        let stderr = Workspace::new().check(script, code).stderr;
+
+        assert!(stderr.contains(expected), "{script}: {stderr}");
+    }
+}

@@ -19,6 +19,11 @@ fn secret(fields: &str) -> String {
     file("", &format!("extra_secrets: [{{name: a, namespace: default, string_data: {{k: ' # x '}}, {fields}}}]"))
 }
 
+fn chart(name: &str, values: &str) -> String {
+    let fields = "namespace: web, repo: 'https://example.com', version: 1.2.3";
+    file("", &format!("extra_helm_charts: [{{chart: {name}, {fields}, values: {values}}}]"))
+}
+
 fn patch(pod: &str) -> String {
     let patch = format!("{{object: Deployment kube-system/coredns, merge: {{spec: {{template: {pod}}}}}}}");
     file("", &format!("addons: {{patches: [{patch}]}}"))
@@ -51,6 +56,12 @@ fn each_mistake_is_named_and_fails_only_a_strict_check() {
         (file("", "network_policy: true\n  addons: {enabled: {kube-network-policies: false}}"), "enforces nothing"),
         (file("", "network_policy: true\n  addons: {enabled: {aws-vpc-cni: false}}"), "without the VPC CNI"),
         (file("", "addons: {enabled: {kube-dns: true, coredns: false}}"), "kube-dns creates a Service"),
+        (secret("labels: {}").replace(" # x ", "${hunter2}"), "string_data.k contains an unexpanded"),
+        (file("key_pair: hunter2.pem", ""), "key_pair looks like a file or a key"),
+        (file("key_pair: ssh-ed25519 AAAAhunter2", ""), "key_pair looks like a file or a key"),
+        (chart("bitnami/redis", "{}"), "write `chart: redis`"),
+        (file("backups_bucket: s3://state/prod", ""), "write `backups_bucket: state`"),
+        (file("sso_admin_role_arn: arn:aws:sts::123456789012:assumed-role/Admin/me", ""), "--role-name Admin "),
         (file("", "instance_type: large"), "prod: `up` would fail: instance_type"),
         (file("", "extra_namespaces: ['a b']"), "prod: the add-ons would fail"),
     ] {
@@ -68,6 +79,9 @@ fn legitimate_values_cause_no_warning() {
         ssh(&format!("# laptop\nfrom=\"10.0.0.0/8\",command=\"echo a b\" {KEY} me # work\n")),
         secret("labels: {app.kubernetes.io/name: '', b: A_1.x}, annotations: {Example.com/note: '\"a b\" # c'}"),
         patch("{metadata: {labels: {old: null}}, spec: {tolerations: [{operator: Exists}, {key: a/b, value: c}]}}"),
+        chart("web", "{script: 'echo ${HOME} # a', token: '${TOKEN}'}"),
+        secret("labels: {}").replace(" # x ", "echo ${HOME}"),
+        file("key_pair: ada.laptop", ""),
         file("team: Data Platform\nami_owner: 012345678901", "node_termination_webhook_url: ''"),
     ] {
         assert_eq!(workspace.write("clusters.yaml", text).run("config check --strict", 0).stderr, "");

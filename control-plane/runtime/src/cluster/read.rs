@@ -62,11 +62,11 @@ pub fn from_text(text: &str, path: &Utf8Path) -> Result<(ClusterFile, Vec<String
 
 fn parse(text: &str, path: &Utf8Path, warnings: &mut Vec<String>) -> Result<ClusterFile, String> {
     let root = Node::parse(text)?;
-    let (mut file, clusters) = match pulumi::convert(root.to_settings()?)? {
-        Some(Value::Object(stack)) => {
-            (parse_stack(stack, path)?, root.get("config").and_then(|config| config.get("k8s-controllers:clusters")))
-        }
-        _ => (yaml::parse_sectioned(text, sections::place_of)?, root.get("clusters")),
+    let (mut file, clusters) = if let Some(Value::Object(stack)) = pulumi::convert(root.to_settings()?)? {
+        (parse_stack(stack, path)?, root.get("config").and_then(|config| config.get("k8s-controllers:clusters")))
+    } else {
+        let parsed = yaml::parse_sectioned(text, sections::explain_field);
+        (parsed.map_err(|why| sections::nested_item(&root).unwrap_or(why))?, root.get("clusters"))
     };
     for (cluster, node) in file.clusters.iter_mut().zip(items(clusters)) {
         read_untyped_fields(cluster, node, warnings)?;

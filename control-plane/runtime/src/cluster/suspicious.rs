@@ -6,21 +6,22 @@
 use super::check::is_url;
 use super::{Cluster, ClusterFile, ssh_key};
 use crate::cluster::machine::{is_label_key, is_label_part};
-use e2d_terminal::stray;
+use e2d_terminal::stray::{self, Stray};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
 /// Fields that may hold any text.
-const FREE_TEXT: [&str; 8] = [
+const FREE_TEXT: [&str; 7] = [
     "annotations",
     "certificate_authority",
     "files",
     "merge",
     "node_termination_webhook_template",
     "ssh_authorized_keys",
-    "string_data",
     "values",
 ];
+/// This field may hold any text too, but people expect its secrets to be filled in from the environment.
+const SECRET_TEXT: &str = "string_data";
 /// The fields of Kubernetes objects that hold labels.
 const LABEL_FIELDS: [&str; 3] = ["labels", "matchLabels", "nodeSelector"];
 const NAME_SYNTAX: &str = "up to 63 letters, digits, '-', '_' or '.', alphanumeric at both ends";
@@ -31,8 +32,9 @@ struct Warnings(Vec<(String, String)>);
 
 pub(super) fn warnings(file: &ClusterFile) -> Vec<String> {
     let mut warnings = Warnings::default();
-    warnings.stray_text("", &json!(file));
+    warnings.stray_text("", &json!(file), stray::find);
     warnings.ids(file);
+    warnings.key_pair(file);
     warnings.ssh_users(file);
     for (index, cluster) in file.clusters.iter().enumerate() {
         let path = format!("clusters[{index}]");
@@ -43,6 +45,12 @@ pub(super) fn warnings(file: &ClusterFile) -> Vec<String> {
     warnings.0.into_iter().map(|(path, problem)| format!("{path} {problem}")).chain(components).collect()
 }
 
+/// Finds a value that is only `${NAME}`. Within a longer text, such as a script, a variable is probably meant.
+fn lone_variable(text: &str) -> Option<Stray> {
+    let name = text.strip_prefix("${")?.strip_suffix('}')?;
+    name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_').then_some(Stray::Unexpanded)
+}
+
 impl Warnings {
     /// Keeps only the first problem of a field.
     fn add(&mut self, path: &str, problem: impl Into<String>) {
@@ -51,21 +59,23 @@ impl Warnings {
         }
     }
 
-    fn stray_text(&mut self, path: &str, value: &Value) {
+    fn stray_text(&mut self, path: &str, value: &Value, find: fn(&str) -> Option<Stray>) {
         match value {
             Value::String(text) => {
-                if let Some(stray) = stray::find(text) {
+                if let Some(stray) = find(text) {
                     self.add(path, format!("{stray}; {}", stray.fix()));
                 }
             }
             Value::Array(items) => {
                 for (index, item) in items.iter().enumerate() {
-                    self.stray_text(&format!("{path}[{index}]"), item);
+                    self.stray_text(&format!("{path}[{index}]"), item, find);
                 }
             }
             Value::Object(fields) => {
                 for (key, field) in fields.iter().filter(|(key, _)| !FREE_TEXT.contains(&key.as_str())) {
-                    self.stray_text(format!("{path}.{}", key.escape_debug()).trim_start_matches('.'), field);
+                    let path = format!("{path}.{}", key.escape_debug());
+                    let find: fn(&str) -> Option<Stray> = if key == SECRET_TEXT { lone_variable } else { find };
+                    self.stray_text(path.trim_start_matches('.'), field, find);
                 }
             }
             _ => {}
@@ -102,6 +112,19 @@ impl Warnings {
         let is_alias = ["self", "amazon", "aws-marketplace", "aws-backup-vault"].contains(&owner);
         if !is_account && !is_alias {
             self.add("ami_owner", "is neither `self` nor a 12-digit AWS account ID");
+        }
+    }
+
+    fn key_pair(&mut self, file: &ClusterFile) {
+        let Some(name) = &file.key_pair else { return };
+
+        let has_extension = name.rsplit_once('.').is_some_and(|(_, end)| ["pem", "ppk", "pub"].contains(&end));
+        let is_path = name.starts_with(['/', '.']);
+        let is_public_key = name.contains(" AAAA");
+        if has_extension || is_path || is_public_key {
+            let problem = "looks like a file or a key; use a name from `aws ec2 describe-key-pairs`, or put a public \
+                           key into `ssh_users`";
+            self.add("key_pair", problem);
         }
     }
 

@@ -13,6 +13,12 @@ use crate::support::progress;
 use anyhow::Result;
 use control_plane_aws::{Aws, Group, Parameters, Stack};
 use control_plane_stack::{FeatureOutputs, Names, Outputs};
+use e2d_terminal::output;
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+/// Bounds a lookup that only serves a note.
+const NOTE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A cluster of the cluster file and its AWS account. The cluster need not exist yet.
 #[derive(Clone)]
@@ -67,6 +73,42 @@ impl Target {
         Store::new(&self.aws, &self.bucket(), &self.name)
     }
 
+    /// Names the region's clusters that the file does not define, since an edit of `name` or `sysenv` leaves the old
+    /// one running. Prints nothing if the lookup fails.
+    ///
+    /// It finds the stacks by their Auto Scaling groups, because the operator policy does not allow listing stacks.
+    pub(crate) async fn note_undefined_clusters(&self) {
+        let Self { aws, file, names, .. } = self;
+        let is_replica = file.region.as_ref() != Some(&names.region);
+        if is_replica {
+            return;
+        }
+
+        let mut tags = names.controller_tags();
+        tags.remove(&names.tag("sysenv"));
+        tags.remove(&names.tag("group"));
+        let Ok(Ok(groups)) = tokio::time::timeout(NOTE_TIMEOUT, Box::pin(aws.groups_tagged(&tags))).await else {
+            return;
+        };
+
+        // A group's name is that of its stack, followed by its zone.
+        let zone = format!("-{}", names.region);
+        let mut stacks: BTreeSet<&str> =
+            groups.iter().filter_map(|group| group.name.rsplit_once(zone.as_str())).map(|(stack, _)| stack).collect();
+        for defined in file.clusters.iter().filter_map(|cluster| file.names(cluster).ok()) {
+            stacks.remove(defined.stack().as_str());
+        }
+
+        if !stacks.is_empty() {
+            output::note(&format!(
+                "{} has the stacks of clusters that this file does not define: {}. If you changed `name` or `sysenv`, \
+                 change it back; a new name is a new cluster, and the old one keeps running",
+                names.region,
+                Vec::from_iter(stacks).join(", ")
+            ));
+        }
+    }
+
     /// Names the cluster with its account and region, for prompts and errors.
     pub fn describe(&self) -> String {
         format!("cluster {} (account {}, {})", self.name, self.account, self.names.region)
@@ -89,7 +131,10 @@ impl Deployed {
         let state = match target.aws.stack(&name).await? {
             Some(stack) if !stack.outputs.is_empty() => return Self::new(target, stack),
             Some(stack) => format!("is {}", stack.status),
-            None => "does not exist".into(),
+            None => {
+                Box::pin(target.note_undefined_clusters()).await;
+                "does not exist".into()
+            }
         };
         let error = Code::StackNotFound.error(format!("{} is not deployed: stack {name} {state}", target.describe()));
         Err(error.hint("check --cluster and AWS_PROFILE, or create the cluster with `control-plane up`").into())

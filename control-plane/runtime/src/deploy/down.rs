@@ -8,6 +8,7 @@ mod report;
 pub use plan::Mode;
 
 use crate::code::Code;
+use crate::deploy::cloudformation::Layer;
 use crate::deploy::deployed::Target;
 use crate::deploy::disks::{self, ReleasedDisk};
 use crate::deploy::operation::Lock;
@@ -26,6 +27,10 @@ pub async fn run(
     confirm: impl FnOnce(&str) -> Result<()>,
 ) -> Result<String> {
     let observed = Box::pin(observe(target, timeout)).await?;
+    if observed.stack(Layer::Controllers).is_none() {
+        Box::pin(target.note_undefined_clusters()).await;
+    }
+
     let mut actions = plan(&observed, mode)?;
     if actions.is_empty() {
         return Ok(format!("Nothing to delete for {}.\n{}", target.describe(), report::remaining(target, &[]).await?));

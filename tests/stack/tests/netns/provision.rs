@@ -18,7 +18,7 @@ mod slow {
     mod workstation_image;
 }
 
-use account::{DOWN, UP, assert_error, changes, with_edit};
+use account::{DOWN, ENVIRONMENT, UP, assert_error, changes, with_edit};
 use anyhow::Result;
 use e2d_tests_stack::{Account, Machines, Run};
 use serde_json::json;
@@ -79,5 +79,19 @@ fn dry_runs_write_nothing_and_both_json_flags_agree() -> Result<()> {
         assert_eq!((current.code, current.stdout), (released.code, released.stdout));
     }
     assert_eq!(account.run(&["outputs", "--show-secrets"])?.code, Some(2));
+    account.finish()
+}
+
+#[test]
+fn a_renamed_cluster_is_told_of_its_former_stack() -> Result<()> {
+    let account = Account::start("provision-renamed", Machines::Idle)?;
+    account.succeed(&["up", "-y", "--no-start"])?;
+    let commands: [&[&str]; 3] = [&["status"], &["plan"], &["down", "--dry-run"]];
+
+    for command in commands {
+        let run = with_edit(&account, "/clusters/0/name", json!("renamed"), command)?;
+
+        assert!(run.stderr.contains(&format!("k8s-controllers-{ENVIRONMENT}--test. ")), "{run}");
+    }
     account.finish()
 }

@@ -118,7 +118,9 @@ impl Layout<'_> {
     /// Returns the subnets with the given IDs, or the default ones if no ID is given.
     fn select(&self, ids: &[String], is_default: impl Fn(&Subnet) -> bool) -> Result<Vec<&Subnet>, Coded> {
         if let Some(id) = ids.iter().find(|id| self.subnets.iter().all(|subnet| subnet.id != **id)) {
-            return Err(not_found(format!("subnet {id} does not exist in {}", self.vpc)));
+            let hint = "list subnets of one VPC, and remove a `vpc_id` that selects another, such as `default`; also \
+                        check `region` and AWS_PROFILE";
+            return Err(not_found(format!("subnet {id} does not exist in {}", self.vpc)).hint(hint));
         }
         Ok(self
             .subnets
@@ -215,6 +217,13 @@ mod tests {
         assert_eq!(candidates(&placement), [("s5", false), ("s3", true)]);
         assert_eq!(placement.isolated, ["s5".to_owned()].into());
         assert_eq!(assign_subnets(&["s9"], &[]).unwrap_err().to_string(), "subnet s9 does not exist in vpc-1");
+    }
+
+    #[test]
+    fn a_subnet_of_another_vpc_points_to_vpc_id() {
+        let error = format!("{:?}", assign_subnets(&["s9"], &[]).unwrap_err());
+
+        assert!(error.contains("remove a `vpc_id`"), "{error}");
     }
 
     #[test]

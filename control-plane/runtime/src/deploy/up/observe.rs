@@ -105,6 +105,10 @@ impl Survey {
     pub(super) async fn checked(request: &Request) -> Result<Self> {
         let Request { target, config, .. } = request;
         let survey = Box::pin(Self::take(request)).await?;
+        if survey.deployed.is_none() {
+            Box::pin(target.note_undefined_clusters()).await;
+        }
+
         let (Desired { facts, features, .. }, deployed) = (&survey.desired, survey.deployed.as_ref());
         let mut warnings = Box::pin(preflight::check(target, config, facts, features, deployed)).await?;
         warnings.extend(versions::warning(&config.kubernetes_version));

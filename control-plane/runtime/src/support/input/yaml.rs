@@ -10,28 +10,26 @@ mod scalar;
 pub(crate) use node::Node;
 
 use super::{expected, unknown};
-use e2d_terminal::spelling::nearest;
 use e2d_terminal::stray;
 use serde::de::DeserializeOwned;
 use serde_saphyr::{Error, NonFiniteFloatPolicy, Options, RenderOptions, SnippetMode, UserMessageFormatter};
 
 /// Parses one document.
 pub fn parse<T: DeserializeOwned>(text: &str) -> Result<T, String> {
-    parse_sectioned(text, |_| None)
+    parse_sectioned(text, |_, _| None)
 }
 
-/// Like [`parse`]. `place_of` says where a field belongs that is unknown in its section.
+/// Like [`parse`]. `explain` gets an unknown field and those of its section, and may say what was meant.
 pub(crate) fn parse_sectioned<T: DeserializeOwned>(
     text: &str,
-    place_of: fn(&str) -> Option<String>,
+    explain: fn(&str, &[&str]) -> Option<String>,
 ) -> Result<T, String> {
     deserialize(text).map_err(|error| match error.without_snippet() {
         Error::Eof { .. } if text.lines().all(|line| line.trim().is_empty() || line.starts_with('#')) => {
             "the file is empty".into()
         }
-        Error::SerdeUnknownField { field, expected, .. } if let Some(place) = place_of(field) => {
-            let meant = nearest(field, expected.iter().copied()).map(|meant| format!(", or did you mean `{meant}`?"));
-            format!("{}unknown field `{field}`; it belongs {place}{}", locate(&error, text), meant.unwrap_or_default())
+        Error::SerdeUnknownField { field, expected, .. } if let Some(advice) = explain(field, expected) => {
+            format!("{}unknown field `{field}`; {advice}", locate(&error, text))
         }
         _ => locate(&error, text) + &describe(&error) + &advise(&error, text).unwrap_or_default(),
     })

@@ -91,6 +91,19 @@ impl Settings {
         ])
     }
 
+    /// People pass kubectl's flags out of habit, unaware that these turn off the cluster file.
+    fn connection_hint(&self) -> String {
+        let has_only_kubectl_flags = self.is_given() && !self.plugin && self.flags() == self.kubectl_flags();
+        if has_only_kubectl_flags {
+            format!(
+                "for a cluster from `control-plane up`, leave out --kubeconfig and --context, so that its cluster file \
+                 is used; for any other, {FIND_SETTINGS}"
+            )
+        } else {
+            FIND_SETTINGS.to_owned()
+        }
+    }
+
     pub(super) fn prefix(&self) -> &str {
         self.etcd_prefix.as_deref().unwrap_or(PREFIX)
     }
@@ -191,7 +204,10 @@ impl Standalone {
         let socket = e2d.socket()?;
         match e2d_etcd::socket::connect(&socket).await {
             Ok(_) => Ok(e2d),
-            Err(error) => Err(invalid_settings(format!("cannot connect to e2d at {socket}: {error}"), FIND_SETTINGS)),
+            Err(error) => {
+                let hint = self.settings.connection_hint();
+                Err(invalid_settings(format!("cannot connect to e2d at {socket}: {error}"), &hint))
+            }
         }
     }
 

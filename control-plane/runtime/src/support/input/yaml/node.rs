@@ -94,6 +94,11 @@ impl Node {
         if let Content::List(items) = &*self.content { items } else { &[] }
     }
 
+    /// The line of the first item that is itself a list or mapping.
+    pub(crate) fn line_of_nested_item(&self) -> Option<usize> {
+        self.items().iter().find(|item| item.text().is_none()).map(|item| item.line)
+    }
+
     /// Converts to the JSON that kubectl and helm would read. Adds a warning where the author probably meant something
     /// else.
     pub(crate) fn to_json(&self, warnings: &mut Vec<String>) -> Result<Value, String> {
