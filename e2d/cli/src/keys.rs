@@ -111,7 +111,8 @@ async fn open(site: &SiteConfig, epoch: EpochFlag, wanted: Wanted) -> Result<(Hi
         catalog.lineage()?,
         &site.keep,
         scratch,
-    )?;
+    )
+    .map_err(|error| catalog.explain(error.into()))?;
     history.has_ended = catalog.scope.as_ref().is_some_and(|scope| scope.has_ended);
 
     if let Some(newest) = catalog.contents.unreadable.last() {

@@ -257,7 +257,7 @@ impl SnapshotArgs {
     pub fn execute(&self) -> Result<(), Failure> {
         let saves_to_store = matches!(&self.verb, SnapshotVerb::Save(args) if args.file.is_none());
         if saves_to_store {
-            return save::save(&self.store.site, self.output);
+            return save::save(&self.store, self.output);
         }
 
         until_interrupted(async {
@@ -273,7 +273,6 @@ impl SnapshotArgs {
                 },
                 SnapshotVerb::List(_) => {
                     let catalog = Catalog::open(&site).await?;
-                    list::note_stores_below(&catalog).await;
                     print(&list::list(&catalog, self.output)?)
                 }
                 SnapshotVerb::Show(args) => {

@@ -14,6 +14,8 @@ use std::error::Error;
 const KEY_MISSING: &str = "data key is missing from the backup store";
 const KEY_MALFORMED: &str = "cannot parse the data key";
 const UNENCRYPTED: &str = "snapshot is not encrypted, but encryption is required";
+const UNKNOWN_KEY_START: &str = "encrypted with master key ";
+const UNKNOWN_KEY_END: &str = ", which is not configured";
 const DATA_MISSING: &str = "data object is missing";
 const SIZE_MISMATCH: &str = "snapshot size mismatch";
 
@@ -35,6 +37,12 @@ impl UnreadableSnapshot {
     #[must_use]
     pub fn is_unencrypted(&self) -> bool {
         self.reason == UNENCRYPTED
+    }
+
+    /// Returns the ID of the snapshot's master key, if the reader has no key with that ID.
+    #[must_use]
+    pub fn missing_master_key(&self) -> Option<&str> {
+        self.reason.strip_prefix(UNKNOWN_KEY_START)?.strip_suffix(UNKNOWN_KEY_END)
     }
 }
 
@@ -235,7 +243,7 @@ impl Objects {
         match &self.key.0 {
             Some((_, ReadResult::Done(Some(key)))) if keys.has(key.master_id()) => None,
             Some((_, ReadResult::Done(Some(key)))) => {
-                Some(format!("encrypted with master key {}, which is not configured", truncate_reason(key.master_id())))
+                Some(format!("{UNKNOWN_KEY_START}{}{UNKNOWN_KEY_END}", truncate_reason(key.master_id())))
             }
             Some((_, ReadResult::Done(None))) => Some(KEY_MALFORMED.to_owned()),
             Some((_, ReadResult::Unreadable(reason))) => Some(reason.clone()),

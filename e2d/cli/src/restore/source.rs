@@ -218,7 +218,7 @@ impl Selector {
                 (None, at) => SourceError::Instant { store: store(), at: at.unwrap_or_default().min(Timestamp::now()) },
             };
             let hint = "choose a later point; `e2d snapshot list` shows the available snapshots";
-            return Err(Failure::failed_with_hint(error, hint).reason(Code::RestorePointUnavailable));
+            return Err(catalog.explain(Failure::failed_with_hint(error, hint)).reason(Code::RestorePointUnavailable));
         }
         let chosen =
             catalog.newest_including_discarded(&Contents { archives: snapshots, ..Contents::default() })?.archive.id;

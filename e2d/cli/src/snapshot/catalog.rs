@@ -8,7 +8,7 @@ use crate::exit::{Exit, Failure};
 use crate::output::note;
 use crate::site::lacks_default_store;
 use e2d_backup::branches;
-use e2d_backup::catalogue::{Contents, DamagedSnapshot, ListedSnapshot, Reader};
+use e2d_backup::catalogue::{Contents, DamagedSnapshot, ListedSnapshot, Reader, UnreadableSnapshot};
 use e2d_backup::choice::{Choice, SelectionCriteria, Trust, choose};
 use e2d_backup::keys::Keys;
 use e2d_backup::lineage as object;
@@ -24,6 +24,7 @@ use e2d_etcd::programs::{Alternatives, FindError, Programs};
 use e2d_runtime::config::{SiteConfig, etcd_path};
 use e2d_runtime::status::code::Code as StatusCode;
 use e2d_runtime::store;
+use e2d_runtime::store::misuse;
 use e2d_runtime::store::scope::{self, Scope, Wanted};
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -47,6 +48,8 @@ pub(crate) struct Catalog {
     /// The epoch that an agent's store has been narrowed to.
     pub(crate) scope: Option<Scope>,
     pub(crate) histories: Histories,
+    /// What is wrong with the URL, if the store has no snapshots and looks like another one than was meant.
+    pub(super) why_empty: Option<String>,
     lineage: Result<Option<Lineage>, DecodeError>,
 }
 
@@ -178,14 +181,36 @@ impl Catalog {
             Some(found) => Lineage::decode(&found.bytes).map(|(lineage, _)| Some(lineage)),
             None => Ok(None),
         };
+        if matches!(lineage, Ok(None))
+            && let Some(advice) = misuse::partial_copy(&*store, &contents).await
+        {
+            note(&advice);
+        }
         if let Ok(Some(copy)) = &lineage
             && scope::is_outdated_copy(&*store, &contents, copy).await.map_err(unreadable)?
         {
             lineage = Ok(None);
         }
 
+        let is_empty = contents.archives.is_empty() && contents.damaged.is_empty() && contents.unreadable.is_empty();
+        let why_empty = if is_empty { misuse::why_empty(&*store).await } else { None };
+
         let histories = Histories::of(reader, &contents, lineage.as_ref().ok().and_then(Option::as_ref));
-        Ok(Self { store: Arc::new(ProgressStore::new(store)), keys, contents, scope: None, histories, lineage })
+        let store = Arc::new(ProgressStore::new(store));
+        Ok(Self { store, keys, contents, scope: None, histories, why_empty, lineage })
+    }
+
+    /// Replaces the hint of a failure to find a snapshot, if the cause is a wrong URL or a missing master key.
+    pub(crate) fn explain(&self, mut failure: Failure) -> Failure {
+        let newest_unreadable = self.contents.unreadable.last().filter(|_| self.items().is_empty());
+        let advice = self.why_empty.clone().or_else(|| missing_key_advice(newest_unreadable?));
+
+        if let (Failure::Other { complaints, .. }, Some(advice)) = (&mut failure, advice) {
+            for complaint in complaints {
+                complaint.hint = Some(advice.clone());
+            }
+        }
+        failure
     }
 
     /// Makes the catalog look like that of a store in which a branch is live, and its epoch the last.
@@ -240,7 +265,7 @@ impl Catalog {
 
         self.scope = scope::narrow((&*self.store, &self.keys), &mut self.contents, lineage, flag.epoch, wanted)
             .await
-            .map_err(super::epoch::scope_failure)?;
+            .map_err(|error| super::epoch::scope_failure(error, &self.contents.unreadable))?;
         if let Some(scope) = &self.scope {
             flag.report(scope);
         }
@@ -274,7 +299,7 @@ impl Catalog {
             return Ok(());
         };
         note(&format!("skipping {}: {}", unreadable.name, unreadable.reason));
-        Err(none_verified(self.store.describe(), UNREADABLE_HINT))
+        Err(self.none_verified(UNREADABLE_HINT))
     }
 
     /// Checks whether a restore from the latest usable snapshot would leave out later backups.
@@ -311,11 +336,11 @@ impl Catalog {
         let store = self.store.describe();
         match found.as_slice() {
             [one] => Ok(*one),
-            [] => Err(Failure::failed_with_hint(
-                CatalogError::Unknown { store, prefix },
-                candidates(&items, SHOWN_DIGITS),
-            )
-            .reason(CoreCode::SnapshotNotFound)),
+            [] => {
+                let error = CatalogError::Unknown { store, prefix };
+                let failure = Failure::failed_with_hint(error, candidates(&items, SHOWN_DIGITS));
+                Err(self.explain(failure).reason(CoreCode::SnapshotNotFound))
+            }
             many => {
                 let error = CatalogError::Ambiguous { store, prefix, count: many.len() };
                 Err(Failure::failed_with_hint(error, candidates(many, 64)).reason(Code::SnapshotAmbiguous))
@@ -356,10 +381,9 @@ impl Catalog {
         contents: &'a Contents,
         wanted: Option<SelectionCriteria>,
     ) -> Result<&'a ListedSnapshot, Failure> {
-        let store = || self.store.describe();
         let Some(wanted) = wanted else {
             self.require_readable()?;
-            return Err(none_verified(store(), "take a snapshot with `e2d snapshot save`"));
+            return Err(self.none_verified("take a snapshot with `e2d snapshot save`"));
         };
         let Choice { chosen, passed_over } = choose(contents, &wanted);
         for over in &passed_over {
@@ -370,7 +394,12 @@ impl Catalog {
         } else {
             UNREADABLE_HINT
         };
-        chosen.ok_or_else(|| none_verified(store(), hint))
+        chosen.ok_or_else(|| self.none_verified(hint))
+    }
+
+    fn none_verified(&self, hint: &str) -> Failure {
+        let error = CatalogError::NoneVerified { store: self.store.describe() };
+        self.explain(Failure::failed_with_hint(error, hint)).reason(Code::NoVerifiedSnapshot)
     }
 
     /// Returns the lineage and epoch to choose from; `None` if the store has neither a lineage nor snapshots.
@@ -395,8 +424,18 @@ impl Catalog {
     }
 }
 
-fn none_verified(store: String, hint: &str) -> Failure {
-    Failure::failed_with_hint(CatalogError::NoneVerified { store }, hint).reason(Code::NoVerifiedSnapshot)
+/// Names the flag for a snapshot's master key, whose ID shows its type.
+pub(super) fn missing_key_advice(snapshot: &UnreadableSnapshot) -> Option<String> {
+    let (kind, flag) = match snapshot.missing_master_key()? {
+        "passphrase" => ("a passphrase", "--snapshot-passphrase-file"),
+        id if id.starts_with("file-") => ("a key file", "--snapshot-key-file"),
+        id if id.starts_with("arn:") => ("a KMS key", "--snapshot-kms-key"),
+        _ => return None,
+    };
+    Some(format!(
+        "the snapshot is encrypted with {kind}, so pass that with {flag}; if you did, it is the wrong key \
+         (docs/runbooks/wrong-key.md)"
+    ))
 }
 
 /// Lists snapshots for a hint.
@@ -434,6 +473,7 @@ mod tests {
             contents,
             scope: None,
             histories: Histories::default(),
+            why_empty: None,
             lineage: Ok(None),
         };
         let list = |format| list::list(&catalog, format).ok().unwrap();
@@ -461,6 +501,7 @@ mod tests {
             contents,
             scope: None,
             histories: Histories::default(),
+            why_empty: None,
             lineage: Ok(None),
         };
         let Err(Failure::Other { complaints, .. }) = catalog.find(&SnapshotRef::Prefix(String::new()), Trust::Verified)

@@ -6,7 +6,6 @@ use crate::output::{Format, Table, json, note};
 use e2d_backup::snapshot::{Check, Manifest, Outcome, PREFIX};
 use e2d_core::base::id::SnapshotId;
 use e2d_core::state::branches::{BranchId, Origin};
-use e2d_runtime::store::misuse;
 use indicatif::BinaryBytes;
 use jiff::Timestamp;
 use serde::Serialize;
@@ -117,14 +116,6 @@ impl Row {
     }
 }
 
-pub(super) async fn note_stores_below(catalog: &Catalog) {
-    if catalog.items().is_empty()
-        && let Some(advice) = misuse::stores_below(&*catalog.store).await
-    {
-        note(&advice);
-    }
-}
-
 /// Renders all snapshots, newest first, followed by unusable and unknown objects.
 pub(super) fn list(catalog: &Catalog, format: Format) -> Result<String, Failure> {
     let contents = &catalog.contents;
@@ -140,6 +131,9 @@ pub(super) fn list(catalog: &Catalog, format: Format) -> Result<String, Failure>
         rows.push(Row { state: OTHER_HISTORY, reason, branch, ..Row::of(Item::Good(listed)) });
     }
     note_other_histories(catalog);
+    if let Some(advice) = &catalog.why_empty {
+        note(advice);
+    }
 
     let named = |name: &dyn std::fmt::Display, reason: &str| format!("{name}: {reason}");
     // Damaged snapshots with a readable manifest already have a row.
@@ -166,7 +160,7 @@ pub(super) fn list(catalog: &Catalog, format: Format) -> Result<String, Failure>
     match format {
         Format::Json => json(&rows),
         Format::Table => {
-            if rows.is_empty() {
+            if rows.is_empty() && catalog.why_empty.is_none() {
                 let store = catalog.store.describe();
                 note(&format!("{store} has no snapshots; `e2d status` on a node shows which store its daemon uses"));
                 if !store.starts_with("file://") {

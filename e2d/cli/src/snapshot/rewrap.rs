@@ -10,7 +10,7 @@ use e2d_backup::keys::{KeyError, Rewrapped};
 use e2d_backup::replica::KeyedStore;
 use e2d_backup::store::StoreError;
 use e2d_backup::{catalogue, delta, lineage, secrets};
-use e2d_runtime::config::{self, InvalidConfigError, RawConfig, SiteConfig};
+use e2d_runtime::config::{self, BackupKeys, InvalidConfigError, KeyKind, RawConfig, SiteConfig};
 use e2d_runtime::store;
 use e2d_support::error::chain;
 use serde::Serialize;
@@ -97,7 +97,7 @@ pub(super) async fn rewrap_all(node: &SiteArgs, site: SiteConfig, format: Format
         Format::Table => count.to_string(),
     })?;
 
-    let failed = count.failed + count.replica.map_or(0, |replica| replica.failed);
+    let failed = count.failed + count.replica.as_ref().map_or(0, |replica| replica.failed);
     if failed > 0 {
         let hint = "keep the old master keys, list them all after the new one, and retry; backups under a lost key cannot be rewrapped";
         return Err(Failure::failed_with_hint(RewrapError::Incomplete(failed), hint).reason(Code::RewrapIncomplete));
@@ -108,7 +108,29 @@ pub(super) async fn rewrap_all(node: &SiteArgs, site: SiteConfig, format: Format
         let hint = "keep the old master keys, and repeat the command with the daemon's --config, or with E2D_SNAPSHOT_REPLICA_URL and the replica's keys in the environment";
         return Err(Failure::failed_with_hint(RewrapError::ReplicaLeftOut(url), hint).reason(Code::RewrapIncomplete));
     }
+
+    note_needed_key(&site.archive_keys, &count);
     Ok(())
+}
+
+/// Names the key to keep as the operator gave it, because its ID does not show whether it is the new or the old one.
+fn note_needed_key(keys: &BackupKeys, count: &Count) {
+    let files = keys.files.iter().map(|path| (KeyKind::File, format!("the key file {path}")));
+    let passphrases = keys.passphrases.iter().map(|path| (KeyKind::Passphrase, format!("the passphrase in {path}")));
+    let kms = keys.kms.iter().map(|arn| (KeyKind::Kms, format!("the KMS key {arn}")));
+    let sources: Vec<(KeyKind, String)> = files.chain(passphrases).chain(kms).collect();
+
+    let has_encrypted_backups = count.rewrapped + count.as_before > 0;
+    let primary = sources.iter().find(|(kind, _)| keys.by == Some(*kind)).or(sources.first());
+    let Some((_, primary)) = primary.filter(|_| has_encrypted_backups) else { return };
+
+    note(&format!("every encrypted backup in this store now needs {primary}"));
+    if count.rewrapped == 0 && sources.len() > 1 {
+        note(
+            "nothing was rewrapped; if that is the old key, list the new one first, here and on the nodes, or select \
+             its type with --snapshot-encryption",
+        );
+    }
 }
 
 /// Returns `None` if the store has no master key.

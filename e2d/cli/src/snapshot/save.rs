@@ -1,22 +1,33 @@
 //! `e2d snapshot save`.
 
-use super::SiteArgs;
 use super::catalog::SHOWN_DIGITS;
 use super::progress::with_progress;
+use super::{SiteArgs, StoreArgs};
+use crate::doctor::settings::is_same;
 use crate::exit::Failure;
 use crate::output::{Format, json, note, print};
 use crate::rpc;
 use e2d_runtime::admin::Target;
-use e2d_runtime::proto::{Health, SaveSnapshotReply, SaveSnapshotRequest};
+use e2d_runtime::config::store::Location;
+use e2d_runtime::proto::{Health, SaveSnapshotReply, SaveSnapshotRequest, StatusReply};
 use indicatif::BinaryBytes;
 
 /// Asks the leader's daemon to take a snapshot, because only the daemon may write backups into the current epoch (S16).
-pub(super) fn save(site: &SiteArgs, format: Format) -> Result<(), Failure> {
+pub(super) fn save(args: &StoreArgs, format: Format) -> Result<(), Failure> {
+    let site = &args.site;
     let reply = rpc::call_long(site, async |mut client| {
         let report = |span: &str| note(&format!("saving and verifying the snapshot ({span} elapsed)"));
         with_progress(client.save_snapshot(Target::Leader.request(SaveSnapshotRequest {})), report).await
     });
-    let reply = reply.map_err(|failure| with_cause(failure, health(site)))?;
+    let reply = reply.map_err(|failure| with_cause(failure, status(site).and_then(|status| status.health)))?;
+
+    let named = args.snapshot_url.clone().or_else(|| std::env::var_os("E2D_SNAPSHOT_URL"));
+    if let Some(named) = named.filter(|url| !url.is_empty())
+        && let Some(store) = status(site).and_then(|status| status.store)
+        && let Some(warning) = other_store_warning(&named.to_string_lossy(), &store.url)
+    {
+        note(&warning);
+    }
 
     let SaveSnapshotReply { id, revision, keys, plain_bytes, stored_bytes, .. } = &reply;
     print(&match format {
@@ -30,9 +41,22 @@ pub(super) fn save(site: &SiteArgs, format: Format) -> Result<(), Failure> {
     })
 }
 
-fn health(site: &SiteArgs) -> Option<Health> {
+fn status(site: &SiteArgs) -> Option<StatusReply> {
     let socket = rpc::socket(site).ok()?;
-    rpc::block_on(rpc::status(&socket)).ok()?.health
+    rpc::block_on(rpc::status(&socket)).ok()
+}
+
+/// This is no error, because two URLs can lead to one store, as through a container's mount.
+fn other_store_warning(named: &str, of_daemon: &str) -> Option<String> {
+    let used = Location::parse(of_daemon).ok()?;
+    let is_daemons_store = Location::parse(named).is_ok_and(|named| is_same(&named, &used));
+
+    (!is_daemons_store).then(|| {
+        format!(
+            "warning: the snapshot is in the daemon's backup store, {used}, whatever --snapshot-url names; to put one \
+             elsewhere, use `e2d snapshot copy --to URL` or `e2d snapshot save FILE`"
+        )
+    })
 }
 
 /// Adds the daemon's most severe problem to the hint. A daemon whose uploads are denied cannot begin its backups, so it
@@ -50,6 +74,17 @@ fn with_cause(mut failure: Failure, health: Option<Health>) -> Failure {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_another_store_than_the_daemons_gets_a_warning() {
+        assert_eq!(other_store_warning("s3://backups/prod", "s3://backups/prod/"), None);
+        assert_eq!(other_store_warning("file:///srv/./backups", "file:///srv/backups/"), None);
+
+        for other in ["s3://backups/test/", "file:///srv/backups/", "backups"] {
+            let warning = other_store_warning(other, "s3://backups/prod/").unwrap();
+            assert!(warning.contains("s3://backups/prod/"), "{warning}");
+        }
+    }
 
     #[test]
     fn a_refusal_names_the_daemons_problem_if_it_has_one() {

@@ -1,5 +1,6 @@
 //! Recognizes a backup store that does not hold what its operator expects.
 
+use camino::Utf8Path;
 use e2d_backup::catalogue::Contents;
 use e2d_backup::delta::{self, DeltaName};
 use e2d_backup::snapshot::{self, SnapshotName};
@@ -10,11 +11,57 @@ use std::collections::BTreeSet;
 
 const MAX_KEYS_BELOW: usize = 1000;
 
+/// Explains why a store without snapshots may not be the one that its reader meant.
+pub async fn why_empty(store: &dyn Store) -> Option<String> {
+    if let Ok(Some(outer)) = outer_store(store).await {
+        return Some(format!(
+            "{} is a directory inside a backup store; set --snapshot-url to {outer}",
+            store.describe()
+        ));
+    }
+    if let Some(advice) = stores_below(store).await {
+        return Some(advice);
+    }
+
+    let page = store.list(&Prefix::default(), None, MAX_KEYS_BELOW).await.ok()?;
+    let file = page.entries.iter().find(|entry| Utf8Path::new(entry.key.as_str()).extension() == Some("db"))?;
+    Some(format!(
+        "{} has no snapshots of e2d, but files such as {}; to use an etcd snapshot, run `e2d snapshot import FILE`",
+        store.describe(),
+        file.key
+    ))
+}
+
+/// Describes a store without a lineage object, if it looks like a copy of only the snapshots of another.
+pub async fn partial_copy(store: &dyn Store, contents: &Contents) -> Option<String> {
+    // An import has epoch 0, and precedes the lineage object.
+    if contents.archives.iter().all(|listed| listed.archive.manifest.epoch == Epoch(0)) {
+        return None;
+    }
+
+    let deltas = store.list(&Prefix::new(delta::PREFIX).ok()?, None, 1).await.ok()?;
+    deltas.entries.is_empty().then(|| {
+        format!(
+            "the backup store has no lineage object and no deltas; if it is a copy of only {}, it lacks the writes \
+             after its last snapshot, so copy the whole store",
+            snapshot::PREFIX
+        )
+    })
+}
+
 /// Fails if the store's URL is that of a directory inside another backup store, and names that store.
 pub(crate) async fn refuse_inner_directory(store: &dyn Store) -> Result<(), StoreError> {
+    let Some(outer) = outer_store(store).await? else { return Ok(()) };
+
+    let source = format!("this is a directory inside a backup store, so use that store's URL, {outer}").into();
+    Err(StoreError::Malformed { object: store.describe(), source })
+}
+
+/// Returns the URL of the backup store that this one is a directory of.
+async fn outer_store(store: &dyn Store) -> Result<Option<String>, StoreError> {
     let url = store.describe();
     let inner_start = [snapshot::PREFIX, delta::PREFIX].iter().filter_map(|name| url.rfind(&format!("/{name}"))).max();
-    let Some((outer, inner)) = inner_start.map(|slash| url.split_at(slash + 1)) else { return Ok(()) };
+    let Some((outer, inner)) = inner_start.map(|slash| url.split_at(slash + 1)) else { return Ok(None) };
 
     // A user may name a directory `archives` too, so its objects decide.
     let is_backup = |key: &Key| {
@@ -22,12 +69,7 @@ pub(crate) async fn refuse_inner_directory(store: &dyn Store) -> Result<(), Stor
         key.is_ok_and(|key| SnapshotName::parse(&key).is_some() || DeltaName::parse(&key).is_some())
     };
     let page = store.list(&Prefix::default(), None, 10).await?;
-    if !page.entries.iter().any(|entry| is_backup(&entry.key)) {
-        return Ok(());
-    }
-
-    let source = format!("this is a directory inside a backup store, so use that store's URL, {outer}").into();
-    Err(StoreError::Malformed { object: url, source })
+    Ok(page.entries.iter().any(|entry| is_backup(&entry.key)).then(|| outer.to_owned()))
 }
 
 /// Describes the backup stores below this one, which its operator may have meant if it has no backups itself.
@@ -93,7 +135,7 @@ mod tests {
     #[tokio::test]
     async fn only_a_directory_of_another_store_is_refused() {
         let scratch = tempfile::tempdir().unwrap();
-        let root = camino::Utf8Path::from_path(scratch.path()).unwrap();
+        let root = Utf8Path::from_path(scratch.path()).unwrap();
         let open = |path: &str| DirectoryStore::new(root.join(path), RootPolicy::MustExist);
         for key in [format!("prod/{MANIFEST}"), format!("archives/{MANIFEST}")] {
             open("").put(&Key::new(key).unwrap(), b"", Condition::Absent).await.unwrap();
@@ -111,7 +153,7 @@ mod tests {
     #[tokio::test]
     async fn the_parent_of_a_store_names_that_store() {
         let scratch = tempfile::tempdir().unwrap();
-        let root = camino::Utf8Path::from_path(scratch.path()).unwrap();
+        let root = Utf8Path::from_path(scratch.path()).unwrap();
         let open = |path: &str| DirectoryStore::new(root.join(path), RootPolicy::MustExist);
         for key in [format!("etcd/prod/{MANIFEST}"), "photos/archives/2020.jpg".into()] {
             open("").put(&Key::new(key).unwrap(), b"", Condition::Absent).await.unwrap();

@@ -1,6 +1,6 @@
 //! `e2d snapshot` without a daemon.
 
-use crate::restores::lineage;
+use crate::restores::{lineage, other_notes};
 use crate::store_fixture::{LINEAGE, StoreFixture, etcd_snapshot, short_id};
 use crate::{assert_error, scratch};
 use e2d_backup::keys::{FileKey, Keys};
@@ -60,7 +60,7 @@ fn list_shows_every_object_with_its_state() {
     fs::write(store.dir.join("archives/stranger"), "").unwrap();
 
     let output = e2d(&store, &["list"]);
-    assert_eq!((output.code, output.stderr.as_str()), (0, ""), "{output:#?}");
+    assert_eq!((output.code, other_notes(&output).as_str()), (0, ""), "{output:#?}");
     // Only an unbreakable path may exceed the width.
     assert!(output.stdout.lines().all(|line| line.len() <= 120 || !line.trim().contains(' ')), "{output:#?}");
     let rows = output.rows();
@@ -137,7 +137,7 @@ fn verify_detects_corruption_and_records_it_on_a_node() {
     let identity = r#"{"format":1,"node":"00000000000000ab","machine":"m","mounted":false}"#;
     fs::write(store.base().join("data/e2d/identity"), identity).unwrap();
     let output = e2d(&store, &["verify", "latest"]);
-    assert_eq!((output.code, output.stderr.as_str()), (0, ""), "{output:#?}");
+    assert_eq!((output.code, other_notes(&output).as_str()), (0, ""), "{output:#?}");
     assert_eq!(json(&store, &["list"])[0]["check"]["by"], "00000000000000ab");
 
     store.corrupt(&snapshot);
@@ -179,7 +179,7 @@ fn export_is_atomic_and_never_overwrites() {
     let verified = store.write_verified(1, 1);
     let to = store.base().join("out.db");
     let output = e2d(&store, &["export", "newest", "--to", "out.db"]);
-    assert_eq!((output.code, output.stderr.as_str()), (0, ""), "{output:#?}");
+    assert_eq!((output.code, other_notes(&output).as_str()), (0, ""), "{output:#?}");
     assert!(fs::read(&to).unwrap() == etcd_snapshot(), "not the snapshot that was taken");
     assert_eq!(fs::metadata(&to).unwrap().permissions().mode() & 0o777, 0o600);
 
@@ -238,6 +238,23 @@ fn export_of_any_point_without_the_key_asks_for_the_key() {
     }
 }
 
+#[test]
+fn a_key_file_given_as_a_passphrase_is_answered_with_its_flag() {
+    let secret = Digest(std::array::from_fn(|n| n as u8));
+    let store = StoreFixture::new().with_keys(Keys::new(vec![Arc::new(FileKey::new(&secret.0))]));
+    store.write_verified(1, 1);
+    write_private(store.base().join("backup.key"), secret.to_string()).unwrap();
+
+    for (command, reason) in
+        [("snapshot export --to out.db", "NoVerifiedSnapshot"), ("keys get key", "HistoryUnavailable")]
+    {
+        let line = format!("{command} --snapshot-passphrase-file backup.key");
+        let output = Run::new(store.base(), line.split(' ')).env("E2D_SNAPSHOT_URL", store.url()).output();
+
+        assert_error(&output, 1, reason, "a key file, so pass that with --snapshot-key-file;");
+    }
+}
+
 /// S2: an unreadable store is not treated as empty.
 #[test]
 fn missing_store_is_an_error_not_an_empty_list() {
@@ -282,6 +299,9 @@ fn rewrap_rotates_the_master_key() {
     let complete = rewrap(&[30, 10]);
     assert!(complete.code == 0 && complete.stdout.starts_with(expected), "{complete:#?}");
     assert!(complete.stdout.ends_with(", 1 already current, 1 snapshots not encrypted\n"), "{complete:#?}");
+    assert!(complete.stderr.contains(&format!("needs the key file {}", key(30))), "{complete:#?}");
+    let wrong_order = rewrap(&[30, 40]);
+    assert!(wrong_order.code == 0 && wrong_order.stderr.contains("list the new one first"), "{wrong_order:#?}");
     let passphrase = store.base().join("passphrase");
     write_private(&passphrase, "correct horse battery staple\n").unwrap();
     let both = ["rewrap", "--snapshot-key-file", &key(30), "--snapshot-passphrase-file", passphrase.to_str().unwrap()];
@@ -292,6 +312,7 @@ fn rewrap_rotates_the_master_key() {
         other.code == 0 && other.stdout.starts_with("2 keys wrapped by passphrase, 0 already current"),
         "{other:#?}"
     );
+    assert!(other.stderr.contains("needs the passphrase in "), "{other:#?}");
     let none = e2d(&store, &["rewrap"]);
     assert_error(&none, 78, "MasterKeyRequired", "new.key,old.key");
 }

@@ -16,6 +16,11 @@ fn restore(store: &StoreFixture, arguments: &[&str]) -> CommandOutput {
     run.env("E2D_ETCD_BIN_DIR", Parts::locate().unwrap().etcd(EtcdVersion::DEFAULT).unwrap()).output()
 }
 
+/// Returns stderr without the note that a fixture gets for its lack of a lineage object.
+pub(crate) fn other_notes(output: &CommandOutput) -> String {
+    output.stderr.split_inclusive('\n').filter(|line| !line.contains("no lineage object and no deltas")).collect()
+}
+
 fn json(output: &CommandOutput) -> Value {
     serde_json::from_str(&output.stdout).unwrap_or_else(|error| panic!("{error}: {output:#?}"))
 }
@@ -29,7 +34,7 @@ fn nothing_is_restored_without_yes() {
     let output = restore(&store, &["--into", "into"]);
     assert!(output.failed(1, "ConfirmationRequired"), "{output:#?}");
     let dry = restore(&store, &["--into", "into", "--dry-run"]);
-    assert_eq!((dry.code, dry.stderr.as_str(), &dry.stdout), (0, "", &output.stdout), "{dry:#?}");
+    assert_eq!((dry.code, other_notes(&dry).as_str(), &dry.stdout), (0, "", &output.stdout), "{dry:#?}");
     assert!(dry.stdout.contains(&snapshot.id.to_string()) && dry.stdout.contains("1000000014"), "{dry:#?}");
     assert!(dry.stdout.contains("does not exist"), "{dry:#?}");
     assert!(!into.exists());
@@ -71,7 +76,7 @@ fn restore_into_a_directory_uses_the_requested_snapshot() {
     assert!(rollback["lost"].to_string().contains(&newer.id.to_string()), "what is newer is lost: {rollback:#}");
 
     let output = restore(&store, &["--into", "deep/a", "--yes", "--output", "json"]);
-    assert_eq!((output.code, output.stderr.as_str()), (0, ""), "{output:#?}");
+    assert_eq!((output.code, other_notes(&output).as_str()), (0, ""), "{output:#?}");
     assert_eq!(json(&output)["done"], true);
     let into = store.base().join("deep/a");
     assert_eq!(fs::metadata(&into).unwrap().permissions().mode() & 0o777, 0o700);
@@ -180,4 +185,49 @@ fn cluster_restore_requires_a_running_daemon() {
     fs::write(&object, "{\"format\": 3}").unwrap();
     let output = cluster();
     assert_error(&output, 1, "StoreInvalid", "format 3");
+}
+
+#[test]
+fn every_reader_says_why_the_store_looks_empty() {
+    let store = StoreFixture::new();
+    store.write_verified(1, 1);
+    let base = store.dir.parent().unwrap();
+    fs::create_dir(base.join("cron")).unwrap();
+    fs::write(base.join("cron/monday.db"), "").unwrap();
+
+    for (url, expected) in [
+        (format!("file://{base}/"), format!("there are some in {}", store.url())),
+        (format!("{}archives/", store.url()), format!("set --snapshot-url to {}\n", store.url())),
+        (format!("file://{base}/cron/"), "such as monday.db".to_owned()),
+    ] {
+        for (line, code) in [
+            ("snapshot list", 0),
+            ("snapshot verify", 1),
+            ("snapshot show 000000", 1),
+            ("snapshot export --revision 14 --to out.db", 1),
+            ("restore --into copy", 1),
+            ("keys get key", 1),
+        ] {
+            let output = Run::new(store.base(), line.split(' ')).env("E2D_SNAPSHOT_URL", &url).output();
+
+            assert_eq!(output.code, code, "{line}: {output:#?}");
+            assert!(output.stderr.contains(&expected), "{line}: {output:#?}");
+        }
+    }
+}
+
+#[test]
+fn snapshots_without_a_lineage_object_or_deltas_may_be_a_partial_copy() {
+    let store = StoreFixture::new();
+    let list = || Run::new(store.base(), ["snapshot", "list"]).env("E2D_SNAPSHOT_URL", store.url()).output();
+
+    store.write(LINEAGE, 0, 1);
+    assert_eq!(list().stderr, "", "an import is no copy");
+
+    store.write_verified(1, 2);
+    let preview = restore(&store, &["--into", "a", "--dry-run"]);
+    assert!(preview.stderr.contains("a copy of only archives/"), "{preview:#?}");
+
+    fs::write(store.dir.join("lineage"), lineage(LineageState::Live).encode("")).unwrap();
+    assert_eq!(list().stderr, "");
 }

@@ -19,6 +19,8 @@ fn a_point_that_may_be_in_an_unreadable_epoch_is_refused() -> Result<()> {
 
     let export = |flags: &str| cluster.via_store(&words(&format!("snapshot export --revision 2 {flags}")));
     assert_refused(export("--to never.db"), "revision 2 may also be in epoch 2")?;
+    let with_key = export(&format!("--to never.db --epoch 1 --snapshot-key-file {key}"));
+    assert_refused(with_key, "read it with `--epoch 1` and without the master key")?;
     ensure!(export("--to revision.db --epoch 1")?["epoch"] == 1);
     cluster.finish(&log_gate().allow("SnapshotUnreadable", "the test turns on encryption"))
 }
