@@ -16,7 +16,7 @@ pub fn at_least(shortest: Duration, text: &str) -> Result<Duration, ValueError> 
         return Err(ValueError::new("too short"));
     }
     if span > MAX_DURATION {
-        return Err(ValueError::new("too long"));
+        return Err(ValueError::new("longer than the maximum of 365d"));
     }
     Ok(span)
 }
@@ -131,7 +131,7 @@ mod tests {
         assert_eq!(reason("300000000000000000000000000000000000000w"), "too long");
         let second = Duration::from_secs(1);
         assert_eq!(at_least(second, "999ms").unwrap_err().reason, "too short");
-        assert_eq!(at_least(second, "366d").unwrap_err().reason, "too long");
+        assert_eq!(at_least(second, "366d").unwrap_err().reason, "longer than the maximum of 365d");
         assert_eq!(at_least(second, "365d"), Ok(MAX_DURATION));
     }
 

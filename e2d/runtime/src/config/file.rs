@@ -100,7 +100,8 @@ impl ConfigFile {
             }
             _ if is_yaml(line) => {
                 "this is YAML, as in etcd's own configuration file, but --config takes TOML with e2d's keys, such as \
-                 data-dir = \"/var/lib/etcd\"; etcd-arg passes other flags to etcd"
+                 snapshot-url = \"s3://BUCKET/\"; for `e2d run`, etcd-arg passes other flags to etcd, and `e2d agent` \
+                 needs only etcd's endpoints and certificates"
                     .into()
             }
             None if message.starts_with("key with no value") => "expected KEY = VALUE".into(),

@@ -66,6 +66,14 @@ impl RawConfig {
         }
     }
 
+    /// Warns about a configuration file in the working directory, which is read only on request.
+    pub(super) fn unread_file(&self) -> Option<Warning> {
+        (self.file.is_none() && Path::new("e2d.toml").is_file()).then(|| Warning {
+            message: "e2d.toml in the working directory is not read".into(),
+            hint: "to use it, pass --config e2d.toml".into(),
+        })
+    }
+
     /// Parses one key from the flags and the environment only.
     fn parse_outside_file<T>(&self, key: &'static Key<T>) -> Result<Option<(T, Origin)>, ConfigError> {
         let Some((text, origin)) =
@@ -186,6 +194,12 @@ pub fn suspicious_values(raw: &RawConfig) -> Vec<Warning> {
         warnings.extend(values.iter().filter_map(|(text, origin)| suspicious::setting(key, text, origin)));
     }
     warnings.extend_from_slice(&raw.aws_warnings);
+
+    let text_of = |key: &'static Decl| Some(raw.raw_values(key, &entries).ok()??.pop()?.0);
+    if let Some(store) = text_of(&keys::SNAPSHOT_URL.decl) {
+        let data_dir = text_of(&keys::DATA_DIR.decl).unwrap_or_else(|| "data".into());
+        warnings.extend(suspicious::store_in_data_dir(&store, &data_dir));
+    }
 
     let is_set = |key: &'static Decl| matches!(raw.raw_values(key, &entries), Ok(Some(_)));
     if is_set(&keys::BOOTSTRAP_ADDRS.decl) && !is_set(&keys::REQUIRED_CLUSTER_SIZE.decl) {

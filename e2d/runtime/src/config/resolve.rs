@@ -11,7 +11,7 @@ mod stores;
 
 pub use agent::parse_agent;
 
-use super::address::Listen;
+use super::address::{Listen, Seed, SeedHost};
 use super::error::{ConfigError, InvalidConfigError, Origin, Warning};
 use super::keys;
 use super::network::{Identification, KeyFiles, Listener, Network, SERVICES};
@@ -55,7 +55,8 @@ pub fn parse(raw: &RawConfig) -> Result<DraftConfig, InvalidConfigError> {
 
     let mut warnings =
         [raw.unknown_variables(), raw.etcd_warnings.clone(), crate::config::suspicious_values(raw)].concat();
-    warnings.extend(draft.wildcard_warning(raw));
+    warnings.extend(draft.loopback_warning(raw));
+    warnings.extend(raw.unread_file());
     Ok(DraftConfig { warnings, ..draft })
 }
 
@@ -155,14 +156,30 @@ impl DraftConfig {
         is_discovered || self.identification.name.is_some() || matches!(self.keys, KeyFiles::Tls(_))
     }
 
-    /// To etcd, 0.0.0.0 means every address. Here it means `--host`, which can default to loopback.
-    fn wildcard_warning(&self, raw: &RawConfig) -> Option<Warning> {
+    /// Warns if `--host` defaults to loopback, although another setting shows that other machines are involved.
+    fn loopback_warning(&self, raw: &RawConfig) -> Option<Warning> {
+        if self.host.is_some() || self.must_be_reachable() {
+            return None;
+        }
+
+        let is_remote = |seed: &Seed| match &seed.host {
+            SeedHost::Ip(ip) => !ip.is_loopback(),
+            SeedHost::Name(name) => name != "localhost",
+        };
+        if self.cluster.seeds().iter().any(is_remote) {
+            return Some(Warning {
+                message: "the nodes in bootstrap-addrs cannot reach this one at 127.0.0.1, because host is not set"
+                    .into(),
+                hint: "set --host to this machine's address, with TLS or --insecure".into(),
+            });
+        }
+
+        // To etcd, 0.0.0.0 means every address. Here it means `--host`.
         let (entries, _) = raw.entries().ok()?;
         let (text, origin) = raw.raw_values(&keys::CLIENT_ADDR.decl, &entries).ok()??.pop()?;
         let is_wildcard = text.starts_with("0.0.0.0") && origin != Origin::Default;
-        let defaults_to_loopback = self.host.is_none() && !self.must_be_reachable();
 
-        (is_wildcard && defaults_to_loopback).then(|| Warning {
+        is_wildcard.then(|| Warning {
             message: format!("client-addr ({origin}) listens only on 127.0.0.1, because host is not set"),
             hint: "to serve other machines, set --host to this machine's address, with TLS or --insecure".into(),
         })

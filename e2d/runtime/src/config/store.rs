@@ -3,7 +3,7 @@
 mod foreign;
 
 use super::error::ValueError;
-use camino::Utf8PathBuf;
+use camino::{Utf8Path, Utf8PathBuf};
 use e2d_aws::Bucket;
 use e2d_cloud::{CloudUrl, Provider};
 use std::fmt;
@@ -25,6 +25,15 @@ pub enum StoreUrl {
 /// `file://backups/` is relative, and `file:///backups/` is absolute.
 pub fn parse(text: &str) -> Result<StoreUrl, ValueError> {
     Location::parse(text)?.into_released().ok_or_else(|| ValueError::new("unknown URL scheme"))
+}
+
+/// Returns the data directory that contains a directory store: `data_dir`, which may not exist yet, or that of any etcd.
+pub(crate) fn enclosing_data_dir(store: &Utf8Path, data_dir: &Utf8Path) -> Option<Utf8PathBuf> {
+    let (store, data_dir) = (camino::absolute_utf8(store).ok()?, camino::absolute_utf8(data_dir).ok()?);
+    // `data/../backups` is beside `data`.
+    let mut parents = store.ancestors().take_while(|dir| !dir.ends_with(".."));
+
+    parents.find(|dir| *dir == data_dir || dir.join("member/snap").is_dir()).map(Utf8Path::to_owned)
 }
 
 /// Any backup store. [`StoreUrl`] is closed, and has only those of its release.

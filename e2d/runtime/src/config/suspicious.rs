@@ -5,6 +5,8 @@
 use super::error::{Origin, Warning, display_value};
 use super::key::Decl;
 use super::keys;
+use super::store::enclosing_data_dir;
+use camino::Utf8Path;
 use e2d_terminal::stray;
 use std::ffi::{OsStr, OsString};
 use std::path::{Component, Path};
@@ -24,6 +26,18 @@ pub(super) fn setting(key: &Decl, text: &str, origin: &Origin) -> Option<Warning
         return Some(Warning {
             message: format!("{} = {} ({origin}) leaves no point-in-time window", key.name, display_value(key, text)),
             hint: "begin with a tier that has no interval, such as `24h` in `24h,14d/1d`".into(),
+        });
+    }
+
+    let is_retention = is_policy || key.name == keys::SNAPSHOT_RETENTION_TIME.decl.name;
+    if is_retention && let Some(count) = months_as_minutes(text) {
+        return Some(Warning {
+            message: format!(
+                "{} = {} ({origin}) keeps backups for {count} minutes",
+                key.name,
+                display_value(key, text)
+            ),
+            hint: format!("for {count} months, write {}d", count * 30),
         });
     }
 
@@ -59,6 +73,24 @@ pub(super) fn setting(key: &Decl, text: &str, origin: &Origin) -> Option<Warning
     Some(Warning {
         message: format!("{} = {value} ({origin}) {problem}, which is used as part of the value", key.name),
         hint: format!("{fix}{caution}"),
+    })
+}
+
+/// Returns the number in a retention such as `6m`, which other backup tools read as months. `1m` is left out, because
+/// it is the shortest retention, and so the one for a trial.
+fn months_as_minutes(retention: &str) -> Option<u32> {
+    let count = retention.trim().strip_suffix('m')?.parse().ok()?;
+    (2..=12).contains(&count).then_some(count)
+}
+
+/// Warns about a directory store that is lost with a data directory. The default store has a finding in the status.
+pub(super) fn store_in_data_dir(url: &str, data_dir: &str) -> Option<Warning> {
+    let store = Utf8Path::new(url.strip_prefix("file://")?);
+    let enclosing = enclosing_data_dir(store, Utf8Path::new(data_dir)).filter(|_| !store.ends_with("e2d/store"))?;
+
+    Some(Warning {
+        message: format!("the backup store is inside the data directory {enclosing}, and is lost with it"),
+        hint: "copy the store to a bucket or another disk, and set --snapshot-url to that".into(),
     })
 }
 

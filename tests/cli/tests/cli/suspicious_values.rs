@@ -49,6 +49,42 @@ fn the_daemon_warns_about_every_source_without_printing_secrets() {
     assert!(warnings.len() == expected.len() && !output.stderr.contains("hunter2"), "{output:#?}");
 }
 
+/// Returns the warnings of a daemon in `dir`, which the missing etcd stops after it has logged them.
+fn daemon_warnings(dir: &std::path::Path, flags: &str) -> String {
+    let output = Run::new(dir, ["run", "--etcd-bin-dir=missing"].into_iter().chain(flags.split_whitespace())).output();
+    output.stderr.lines().filter(|line| line.contains("ConfigWarning")).collect()
+}
+
+#[test]
+fn valid_settings_that_are_probably_not_meant_get_a_warning() {
+    let directory = scratch();
+    std::fs::create_dir_all(directory.path().join("other-etcd/member/snap")).unwrap();
+
+    for (flags, expected) in [
+        ("--snapshot-keep=6m", "for 6 months, write 180d"),
+        ("--snapshot-retention-time=3m", "keeps backups for 3 minutes"),
+        ("--snapshot-url=file://data/backups/", "inside the data directory"),
+        ("--snapshot-url=file://other-etcd/backups/", "inside the data directory"),
+        ("-n 3 --insecure --bootstrap-addrs=192.0.2.1", "because host is not set"),
+    ] {
+        let warnings = daemon_warnings(directory.path(), flags);
+        assert!(warnings.contains(expected), "{flags}: {warnings}");
+    }
+
+    for flags in ["--snapshot-keep=90m", "--snapshot-url=file://data/../backups/", "-n 3 --bootstrap-addrs=127.0.0.2"] {
+        assert_eq!(daemon_warnings(directory.path(), flags), "", "{flags}");
+    }
+}
+
+#[test]
+fn a_configuration_file_that_is_not_passed_gets_a_warning() {
+    let directory = scratch();
+    std::fs::write(directory.path().join("e2d.toml"), "").unwrap();
+
+    assert!(daemon_warnings(directory.path(), "").contains("pass --config e2d.toml"));
+    assert_eq!(daemon_warnings(directory.path(), "--config=e2d.toml"), "");
+}
+
 #[test]
 fn incomplete_cloud_credentials_are_named_without_their_values() {
     let store = StoreFixture::new();

@@ -114,3 +114,20 @@ fn go_e2d_environment_variables_configure_a_node() -> Result<()> {
     Machine::stop(node)?;
     machine.passed(&log_gate())
 }
+
+#[test]
+fn doctor_for_a_new_node_names_a_process_on_its_client_port() -> Result<()> {
+    let machine = Machine::new("taken-port", EtcdVersion::DEFAULT)?;
+    let doctor = || machine.cli(&["doctor", "--data-dir", machine.dir().join("new").as_str()]);
+    let warning = "another process listens on 127.0.0.1:2379";
+
+    let before = doctor()?;
+    ensure!(before.stdout.contains("no node has joined") && !before.stdout.contains(warning), "{before:#?}");
+
+    let node = machine.serve(&[])?;
+    let after = doctor()?;
+    ensure!(after.stdout.contains(warning), "{after:#?}");
+
+    Machine::stop(node)?;
+    machine.passed(&log_gate())
+}

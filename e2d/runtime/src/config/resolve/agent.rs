@@ -20,6 +20,7 @@ pub fn parse_agent(raw: &RawConfig) -> Result<(AgentConfig, Vec<Warning>), Inval
     let mut warnings =
         [unused, raw.unknown_variables(), raw.ignored_etcdctl_variables(), crate::config::suspicious_values(raw)]
             .concat();
+    warnings.extend(raw.unread_file());
 
     let mut reader = Reader::new(raw)?;
     let config = reader.agent();
@@ -151,7 +152,11 @@ impl Reader<'_> {
             (Some(cert), Some(key)) => Ok(Some(KeyPair { cert, key })),
             (None, None) => Ok(None),
             (Some(_), None) => self.refuse(&own::CERT.decl, "key is not set", "add --key"),
-            (None, Some(_)) => self.refuse(&own::KEY.decl, "cert is not set", "add --cert"),
+            (None, Some(_)) => {
+                let hint =
+                    "add --cert if this is the TLS key for etcd; to encrypt the backups, use --snapshot-key-file";
+                self.refuse(&own::KEY.decl, "cert is not set", hint)
+            }
         }
     }
 

@@ -89,6 +89,13 @@ async fn stopped(checks: &mut Checks, config: &RunConfig) {
         }
     };
     let Some(membership) = state.place else {
+        let client = config.network.client();
+        if is_listening(client).await == Some(true) {
+            let detail = format!("no node has joined one yet in {data_dir}, but another process listens on {client}");
+            let fix = "if that is e2d, pass its --data-dir; if it is another etcd, stop it, back it up with `e2d agent`, \
+                or set --client-addr and --peer-addr";
+            return checks.warn(NAME, detail, fix);
+        }
         return checks.ok(NAME, format!("no node has joined one yet in {data_dir}; --data-dir selects another"));
     };
 

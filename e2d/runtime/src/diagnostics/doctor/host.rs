@@ -221,11 +221,12 @@ pub(super) async fn peers(checks: &mut Checks, config: &RunConfig, discovered: V
         } else if refused.is_empty() {
             checks.ok(&name, format!("TCP {all:?} open"));
         } else {
-            checks.warn(
-                &name,
-                format!("TCP {refused:?} refused"),
-                "run `e2d status` on that node; spares do not run etcd",
-            );
+            let fix = if refused.contains(&peer.port()) {
+                "start e2d on that node; if it runs, check that its --host is this address"
+            } else {
+                "run `e2d status` on that node; spares do not run etcd"
+            };
+            checks.warn(&name, format!("TCP {refused:?} refused"), fix);
         }
     }
 

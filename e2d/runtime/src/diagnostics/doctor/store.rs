@@ -1,7 +1,7 @@
 //! Checks of the backup store and the backup master keys.
 
 use super::{Checks, grant};
-use crate::config::store::Location;
+use crate::config::store::{Location, enclosing_data_dir};
 use crate::config::{SiteConfig, StoreAccess};
 use crate::store::{self, misuse};
 use camino::Utf8Path;
@@ -147,7 +147,7 @@ pub(super) async fn check_access(
 }
 
 fn directory(checks: &mut Checks, site: &SiteConfig, path: &Utf8Path) -> bool {
-    if path.starts_with(&site.data_dir) {
+    if enclosing_data_dir(path, &site.data_dir).is_some() {
         checks.warn(
             NAME,
             format!("{path} is inside the data directory, so a disk failure also destroys the backups"),
