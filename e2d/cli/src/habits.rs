@@ -43,7 +43,7 @@ pub(super) const HABITS: &[Habit] = &[
         "this command uses the e2d on this machine, which --data-dir selects; only `e2d agent` takes etcdctl's flags",
     )
     .only_with("socket"),
-    Habit::new(CONNECTION_FLAGS, "only `e2d agent`, which backs up an existing etcd, takes etcdctl's flags"),
+    Habit::new(CONNECTION_FLAGS, "only `e2d agent`, which backs up an existing etcd, takes etcdctl's flags; `e2d doctor` checks its settings from variables such as E2D_ENDPOINTS, or from --config"),
     Habit::new(&["--initial-cluster"], "use `--required-cluster-size` and `--bootstrap-addrs`")
         .only_with("bootstrap-addrs"),
     Habit::new(

@@ -1,5 +1,6 @@
 //! Calls the daemon over its admin socket, and maps RPC errors to reason codes and exit codes.
 
+use super::code::CoreCode;
 use super::exit::{Exit, Failure};
 use super::progress::Progress;
 use super::site::SiteArgs;
@@ -108,6 +109,10 @@ pub(super) fn failure(error: AdminCallError) -> Failure {
     let code = code(&error);
     let AdminCallError::Refused(status) = error else {
         let hint = match code {
+            Code::DaemonDown if std::env::var_os("ETCDCTL_ENDPOINTS").is_some() => {
+                "start e2d or its service, or pass its --data-dir; this command ignores ETCDCTL_ENDPOINTS, and reaches \
+                 only the e2d on this machine, so run it on a node; to back up an etcd without e2d, start `e2d agent`"
+            }
             Code::DaemonDown => {
                 "start e2d or its service; if it runs in another data directory, pass that as --data-dir"
             }
@@ -119,7 +124,7 @@ pub(super) fn failure(error: AdminCallError) -> Failure {
     let (exit, hint) = match status.code() {
         Grpc::Unavailable => (Exit::TryAgain, "retry in a few seconds"),
         Grpc::DeadlineExceeded | Grpc::Cancelled => (Exit::TryAgain, STALLED),
-        Grpc::FailedPrecondition | Grpc::NotFound => (Exit::Failed, "nothing was changed; see `e2d status`"),
+        Grpc::FailedPrecondition | Grpc::NotFound => (Exit::Failed, refusal_hint(admin::reason(&status))),
         _ => (Exit::Failed, "see `e2d why` and the daemon's log"),
     };
     let failure = Failure::with_hint(exit, DaemonError(status.message().to_owned()), hint);
@@ -129,10 +134,39 @@ pub(super) fn failure(error: AdminCallError) -> Failure {
     }
 }
 
+/// Returns the next step after a refusal. Most messages already have one.
+fn refusal_hint(reason: Option<&str>) -> &'static str {
+    let is = |code: CoreCode| reason == Some(code.to_string().as_str());
+
+    if is(CoreCode::MemberAlive) {
+        "nothing was changed; `e2d drain` replaces a running member, and `e2d resize` shrinks the cluster"
+    } else if is(CoreCode::EpochLive) {
+        "the cluster is not paused, and nothing was changed; `e2d release` ends a hold, and `e2d drain --undo` a drain"
+    } else if is(CoreCode::ResizeNeedsSpares) {
+        "nothing was changed; the new nodes need --bootstrap-addrs with a member's address; if `e2d members` shows \
+         127.0.0.1, first restart that member with --host, and with TLS or --insecure"
+    } else {
+        "nothing was changed; see `e2d status`"
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
     use tonic::Status;
+
+    #[test]
+    fn a_refusal_names_the_command_that_was_probably_meant() {
+        for (reason, expected) in [
+            (Some("MemberAlive"), "`e2d drain`"),
+            (Some("EpochLive"), "`e2d release`"),
+            (Some("ResizeNeedsSpares"), "--host"),
+            (Some("NotLeader"), "`e2d status`"),
+            (None, "`e2d status`"),
+        ] {
+            assert!(refusal_hint(reason).contains(expected), "{reason:?}");
+        }
+    }
 
     #[test]
     fn every_rpc_error_has_a_reason_code() {

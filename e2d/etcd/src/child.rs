@@ -97,7 +97,7 @@ impl fmt::Display for User {
 pub enum SpawnError {
     #[error("invalid etcd configuration")]
     Launch(#[from] LaunchError),
-    #[error("data directory {data_dir} is in use by {user}")]
+    #[error("data directory {data_dir} is in use by {user}; stop it, or use `e2d agent` to back up a running etcd")]
     InUse { data_dir: Utf8PathBuf, user: User },
     /// The check for another process on the data directory failed. Nothing was changed.
     #[error("cannot check whether data directory {data_dir} is in use")]

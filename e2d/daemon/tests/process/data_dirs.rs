@@ -52,6 +52,7 @@ fn assert_refused(cluster: &mut Cluster, why: &str) -> Result<()> {
     let before = dir_state(&cluster.data_dir(0))?;
     let (code, log) = cluster.run_until_exit(&[])?;
     ensure!(code == Some(78) && log.contains(why) && log.contains("nothing was changed"), "{code:?}: {log}");
+    ensure!(!log.contains("hint: nothing was changed\n"), "the hint has no next step: {log}");
     ensure!(log.contains("error: DataDirWrongOwner: "), "{log}");
     ensure!(dir_state(&cluster.data_dir(0))? == before, "{why}: the directory was changed");
     Ok(())
@@ -81,5 +82,5 @@ fn backup_store_inside_the_data_directory_is_accepted() -> Result<()> {
     }
     cluster.start_all()?;
     ensure!(cluster.value(0, "kept")? == "yes");
-    cluster.finish(&base_log_gate())
+    cluster.finish(&base_log_gate().allow("ConfigWarning", "the store is inside the data directory"))
 }

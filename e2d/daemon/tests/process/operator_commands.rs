@@ -63,7 +63,8 @@ fn members_are_selected_by_name_and_dry_runs_change_nothing() -> Result<()> {
     cluster.assert_prints(leader, &["why", name, "-o", "json"], &["defragment", id])?;
     cluster.assert_prints(leader, &["why", name], &["defragment member"])?;
     cluster.assert_fails(leader, 2, &["why", "nobody"], &["no member is named"])?;
-    cluster.assert_fails(leader, 1, &["members", "remove", name, "-y"], &["MemberAlive: ", id])?;
+    cluster.assert_fails(leader, 1, &["members", "remove", name, "-y"], &["MemberAlive: ", id, "`e2d drain`"])?;
+    cluster.assert_fails(leader, 1, &["resume"], &["EpochLive: ", "`e2d release` ends a hold"])?;
     cluster.assert_fails(leader, 2, &["defrag", "nobody"], &["no member is named"])?;
     cluster.assert_prints(leader, &["pause", "--dry-run"], &["etcd would stop", "nothing was changed"])?;
     cluster.etcdctl(leader, &["put", "still", "serving"])?;

@@ -25,6 +25,7 @@ use super::gossip::{self, GossipHandle};
 use super::observe::{self, Observers};
 use super::signals::Signals;
 use crate::code::Code;
+use crate::code::remedy::{self, Row};
 use crate::engine::delta_writer::Recording;
 use crate::engine::health::BackupHealth;
 use crate::engine::poller::{self, Polled};
@@ -82,8 +83,8 @@ pub(super) struct RefusedRunError(pub(super) Refusal);
 
 impl RefusedRunError {
     /// Returns the next step for the operator.
-    pub(super) fn hint(&self) -> &'static str {
-        match &self.0 {
+    pub(super) fn hint(&self) -> String {
+        let specific = match &self.0 {
             Refusal::ForeignStore(what) if what.contains(poller::IS_REPLICA) => {
                 "nothing was changed; pass the replica as --restore-from, and set --snapshot-url to an empty store"
             }
@@ -93,8 +94,12 @@ impl RefusedRunError {
                  --ca-key; otherwise give this cluster its own --snapshot-url, or pass --lineage to take over the lineage \
                  of a cluster whose machines and keys are all lost"
             }
-            _ => "nothing was changed",
-        }
+            other => {
+                let step = remedy::of(&other.code().to_string()).map_or_default(Row::step);
+                return format!("nothing was changed; {step}");
+            }
+        };
+        specific.to_owned()
     }
 }
 

@@ -96,6 +96,24 @@ fn a_list_with_spaces_is_told_to_use_commas() {
 }
 
 #[test]
+fn an_encryption_key_in_place_of_the_tls_key_is_told_its_flag() {
+    let arguments = ["agent", "--endpoints=https://127.0.0.1:1", "--snapshot-url=file://./", "--key=backup.key"];
+
+    let output = Run::new(scratch().path(), arguments).output();
+
+    assert_error(&output, 78, "ConfigInvalid", "to encrypt the backups, use --snapshot-key-file");
+}
+
+#[test]
+fn a_command_without_a_daemon_says_that_it_ignores_etcdctls_endpoints() {
+    let dir = scratch();
+
+    let output = Run::new(dir.path(), ["members"]).env("ETCDCTL_ENDPOINTS", "127.0.0.1:1").output();
+
+    assert_error(&output, 75, "DaemonDown", "ignores ETCDCTL_ENDPOINTS");
+}
+
+#[test]
 fn a_directory_url_that_lacks_its_third_slash_is_a_warning() {
     let dir = scratch();
     let list = || Run::new(dir.path(), ["snapshot", "list", "--snapshot-url", "file://var/backups/"]).output().stderr;

@@ -118,7 +118,11 @@ fn explain(config: &SourceConfig, endpoint: &Endpoint, error: &io::Error) -> Sou
                  pair from etcd's own CA, such as kubeadm's pki/etcd/healthcheck-client.crt",
                 client.cert
             ),
-            Some(client) => format!("rejected the client certificate {} ({alert:?})", client.cert),
+            Some(client) => format!(
+                "rejected the client certificate {} ({alert:?}); it must be from etcd's CA, be unexpired and allow \
+                 client authentication, which a server's certificate may not",
+                client.cert
+            ),
             None => "requires a client certificate, and --cert is not set".to_owned(),
         },
         rustls::Error::InvalidMessage(_) => "does not serve TLS; use http://".to_owned(),
