@@ -53,11 +53,12 @@ impl StoreFixture {
 
     /// Writes an unverified snapshot. Different nonces give different snapshot IDs.
     pub(crate) fn write(&self, lineage: LineageId, epoch: u64, nonce: u128) -> StoredSnapshot {
+        let is_import = epoch == 0;
         let statement = SnapshotMetadata {
             lineage,
             epoch: Epoch(epoch),
             nonce: Nonce(nonce),
-            cluster_id: ClusterId(0xc),
+            cluster_id: ClusterId(if is_import { 0 } else { 0xc }),
             member_id: MemberId(0xd),
             node_id: NodeId(0xe),
             etcd_version: "3.6.16".to_owned(),

@@ -60,7 +60,7 @@ fn commands_default_to_the_daemon_store() -> Result<()> {
 
     let list = |more: &[&str]| machine.json(&[&["snapshot", "list"], more].concat());
     ensure!(list(&["--snapshot-url", &other])?.as_array().is_some_and(Vec::is_empty), "the flag was ignored");
-    let config = machine.dir().join("e2d.toml");
+    let config = machine.dir().join("other.toml");
     fs_err::write(&config, format!("snapshot-url = {other:?}\n"))?;
     ensure!(list(&["--config", config.as_str()])?.as_array().is_some_and(Vec::is_empty), "the file was ignored");
     // A file that sets only other keys does not override the store.
