@@ -148,7 +148,8 @@ fn find_client_pair(server_cert: &Utf8Path) -> Option<(Utf8PathBuf, Utf8PathBuf)
 
 /// Renders POSIX shell commands. Unsets the API version, and TLS variables left over from another cluster.
 fn for_shell(variables: &Variables) -> Result<String, EnvError> {
-    let mut text = format!("unset {API}\n");
+    // Without the semicolon, an unquoted `eval $(e2d env)` would be one long `unset`.
+    let mut text = format!("unset {API};\n");
     for (name, value) in variables.iter().filter(|(name, _)| *name != API) {
         let value = shlex::try_quote(value).map_err(|_| EnvError::Unquotable(value.clone()))?;
         let _ = writeln!(text, "export {name}={value}");
@@ -231,7 +232,7 @@ mod tests {
             assert!(seen.lines().any(|line| line == format!("ETCDCTL_{name}={value}")), "{seen}");
         }
         let plain = for_shell(&vec![("ETCDCTL_API", "3".into())]).unwrap();
-        assert_eq!(plain, "unset ETCDCTL_API\nunset ETCDCTL_CACERT ETCDCTL_CERT ETCDCTL_KEY\n");
+        assert_eq!(plain, "unset ETCDCTL_API;\nunset ETCDCTL_CACERT ETCDCTL_CERT ETCDCTL_KEY\n");
     }
 
     #[test]

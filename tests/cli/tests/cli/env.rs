@@ -4,7 +4,7 @@ use crate::{assert_error, scratch};
 use e2d_tests_cli::Run;
 use std::fs;
 
-const PLAIN: &str = "unset ETCDCTL_API\nexport ETCDCTL_ENDPOINTS=http://127.0.0.1:2379\n\
+const PLAIN: &str = "unset ETCDCTL_API;\nexport ETCDCTL_ENDPOINTS=http://127.0.0.1:2379\n\
     unset ETCDCTL_CACERT ETCDCTL_CERT ETCDCTL_KEY\n";
 
 #[test]
@@ -15,6 +15,16 @@ fn env_defaults_to_the_local_node() {
     let output = Run::new(dir.path(), ["env", "--output", "json"]).output();
     let json: serde_json::Value = serde_json::from_str(&output.stdout).unwrap();
     assert_eq!(json, serde_json::json!({ "ETCDCTL_API": "3", "ETCDCTL_ENDPOINTS": "http://127.0.0.1:2379" }));
+}
+
+#[test]
+fn the_output_also_works_in_an_eval_without_quotes() {
+    let variables = Run::new(scratch().path(), ["env"]).output().stdout;
+    let script = "eval $1 && printenv ETCDCTL_ENDPOINTS";
+
+    let shell = std::process::Command::new("sh").args(["-c", script, "sh", &variables]).output().unwrap();
+
+    assert_eq!(String::from_utf8_lossy(&shell.stdout), "http://127.0.0.1:2379\n", "{shell:?}");
 }
 
 /// `env` prints absolute paths, and prefers the client certificate to the server's if there is one.
