@@ -41,6 +41,7 @@ extraEnv: []
 # The defaults are kubeadm's. ../values has those of k3s, RKE2 and Talos.
 etcd:
   # Name all members, as a list or separated by commas, so that the agent notices one that has split from the others.
+  # On Helm's command line, a list needs braces: --set 'etcd.endpoints={URL1,URL2,URL3}'
   endpoints: https://127.0.0.1:2379
   # Files on the node. They are not mounted if every endpoint begins with http://.
   cacert: /etc/kubernetes/pki/etcd/ca.crt

@@ -1,6 +1,19 @@
 {{- include "e2d-agent.checkName" . }}
-{{- if kindIs "map" .Values.image }}
-  {{- fail "image is one string; use: --set image=REPOSITORY:TAG" }}
+{{- if hasKey .Values "snapshotURL" }}
+  {{- fail "this chart spells snapshotURL `snapshotUrl`" }}
+{{- end }}
+{{- if regexMatch "[0-9]m$" (dig "limits" "memory" "" (.Values.resources | default dict) | toString) }}
+  {{- fail "in resources.limits.memory, `m` means a thousandth of a byte; use Mi, as in 512Mi" }}
+{{- end }}
+{{- if kindIs "map" .Values.env }}
+  {{- range $name, $value := .Values.env }}
+    {{- if not (kindIs "string" $value) }}
+      {{- fail (printf "env.%s must be text, so quote it or use --set-string; a duration needs a unit, as in 30m" $name) }}
+    {{- end }}
+  {{- end }}
+{{- end }}
+{{- if or (kindIs "map" .Values.image) (not .Values.image) }}
+  {{- fail "image is one string, and not an empty one; use: --set image=REPOSITORY:TAG" }}
 {{- end }}
 {{- $labels := dict "app.kubernetes.io/name" .Chart.Name "app.kubernetes.io/instance" .Release.Name }}
 
@@ -70,7 +83,7 @@
 {{- if int .Values.metricsPort }}
   {{- $env = set $env "E2D_METRICS_ADDR" (printf "0.0.0.0:%d" (int .Values.metricsPort)) }}
 {{- end }}
-{{- $env = mergeOverwrite $env .Values.env }}
+{{- $env = mergeOverwrite $env (.Values.env | default dict) }}
 
 {{- $annotations := .Values.podAnnotations | default dict }}
 {{- if $undo.enabled }}

@@ -10,11 +10,27 @@
   {{- if hasKey . "serviceAccount" }}
     {{- fail (printf "this chart creates no account for its members; run `kubectl create serviceaccount NAME`, and set `serviceAccountName`; %s" $guide) }}
   {{- end }}
+  {{- if hasKey .service "type" }}
+    {{- fail (printf "this chart calls service.type `service.spec.type`; %s" $guide) }}
+  {{- end }}
   {{- if hasKey .auth "rbac" }}
     {{- fail (printf "remove auth.rbac; authentication is off unless auth.secret names a Secret with root's password; %s" $guide) }}
   {{- end }}
-  {{- if kindIs "map" .image }}
-    {{- fail "image is one string; use: --set image=REPOSITORY:TAG" }}
+  {{- if hasKey . "snapshotURL" }}
+    {{- fail "this chart spells snapshotURL `snapshotUrl`" }}
+  {{- end }}
+  {{- if regexMatch "[0-9]m$" (dig "limits" "memory" "" (.resources | default dict) | toString) }}
+    {{- fail "in resources.limits.memory, `m` means a thousandth of a byte; use Mi, as in 512Mi" }}
+  {{- end }}
+  {{- if kindIs "map" .env }}
+    {{- range $name, $value := .env }}
+      {{- if not (kindIs "string" $value) }}
+        {{- fail (printf "env.%s must be text, so quote it or use --set-string; a duration needs a unit, as in 30m" $name) }}
+      {{- end }}
+    {{- end }}
+  {{- end }}
+  {{- if or (kindIs "map" .image) (not .image) }}
+    {{- fail "image is one string, and not an empty one; use: --set image=REPOSITORY:TAG" }}
   {{- end }}
   {{- if kindIs "slice" .env }}
     {{- fail "env maps names to values, as in `env: {NAME: value}`; put a list into extraEnv" }}

@@ -326,11 +326,14 @@ fn a_key_in_place_of_its_secrets_name_is_refused_and_not_printed() {
 
 #[test]
 fn missing_misspelt_and_mistyped_values_are_refused_by_name() -> Result<()> {
-    let cases: [(&[&str], &str); 10] = [
+    let cases: [(&[&str], &str); 13] = [
         (&["template"], "snapshotUrl"),
         (&["template", "--set=snapshotUrl=bucket"], "snapshotUrl must be"),
         (&["template", STORE, "--set=allowWrite=true"], "allowWrite"),
-        (&["template", STORE, "--set=env.E2D_ACCEPT_CLUSTER_ID=1234"], "E2D_ACCEPT_CLUSTER_ID"),
+        (&["template", STORE, "--set=env.E2D_ACCEPT_CLUSTER_ID=1234"], "env.E2D_ACCEPT_CLUSTER_ID must be text"),
+        (&["template", "--set=snapshotURL=s3://bucket/etcd/"], "`snapshotUrl`"),
+        (&["template", STORE, "--set=image="], "image=REPOSITORY:TAG"),
+        (&["template", STORE, "--set=resources.limits.memory=512m"], "512Mi"),
         (&["template", STORE, "--set=undo.encryptionConfig=./keys.yaml"], "set undo.encryptionSecret"),
         (&["template", STORE, "--set=etcd.cacert=ca.crt"], "set etcd.tlsSecret"),
         (&["template", STORE, "--set=dataVolume=disk"], "dataVolume"),
