@@ -17,7 +17,10 @@ pub(super) const HABITS: &[Habit] = &[
         &["rollout"],
         "`control-plane roll` replaces machines, and `control-plane undo --revert` reverts an edit",
     ),
-    Habit::new(&["validate"], "`control-plane config check` checks the file, and `control-plane doctor` the cluster"),
+    Habit::new(
+        &["validate", "config validate"],
+        "`control-plane config check` checks the file, and `control-plane doctor` the cluster",
+    ),
     Habit::new(&["get", "describe"], "use `control-plane status` or `control-plane outputs`"),
     Habit::new(&["export", "login"], "use `control-plane kubeconfig`"),
     Habit::new(
@@ -46,6 +49,12 @@ pub(super) const HABITS: &[Habit] = &[
         "`--revert` undoes the last edit, and `kubectl rollout undo` returns to a Deployment's revision",
     ),
     Habit::new(&["--name", "--stack"], "use `--cluster NAME`").only_with("cluster"),
+    Habit::new(
+        &["VALUE", "--token", "--discovery-token-ca-cert-hash"],
+        "use `--server https://HOST:PORT --ca-file FILE --token-file FILE`",
+    )
+    .only_with("token-file"),
+    Habit::new(&["--fix", "--repair"], "leave this flag out: `control-plane doctor` prints each fix for you to run"),
     Habit::new(&["VALUE"], "to select a cluster, use `--cluster NAME`").only_with("cluster"),
     Habit::new(&["--cluster"], "leave this flag out: the command covers every cluster in the file").only_with("file"),
     Habit::new(&["--config", "--filename", "--state"], "for the cluster file, use `--file FILE`").only_with("file"),

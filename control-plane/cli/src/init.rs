@@ -109,6 +109,9 @@ impl InitArgs {
             "note: Without --allow, the file has no workers, load balancer or web identity, and only the VPC can reach \
              the API. For a complete cluster, delete the file and add `--allow CIDR` with the address that you connect \
              from"
+        } else if self.allow.iter().any(|cidr| cidr.addr().is_unspecified() && cidr.prefix_len() > 0) {
+            "warning: --allow 0.0.0.0 matches no machine. Put your public address into `api_access_cidrs`, or 0.0.0.0/0 \
+             for every address"
         } else if self.allow.iter().any(|cidr| cidr.prefix_len() == 0) {
             "warning: --allow 0.0.0.0/0 opens the API to every address. For a public site, narrow `api_access_cidrs` \
              and set `load_balancer.access_cidrs` instead"

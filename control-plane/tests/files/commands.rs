@@ -199,6 +199,7 @@ fn a_mistaken_command_line_is_told_the_next_step() {
         ("control-plane template", 2, "--placeholders to review the template, or --facts FILE"),
         ("control-plane addons enable dashboard", 2, "`addons.enabled.NAME`"),
         ("control-plane init --allow 2001:db8::5", 2, "checkip.amazonaws.com"),
+        ("control-plane init --allow 0.0.0.0", 0, "warning: --allow 0.0.0.0 matches no machine"),
         ("control-plane init --allow 192.168.1.23", 0, "\nwarning: --allow has only private addresses"),
         ("E2D_DATA_DIR=missing control-plane undo namespace/shop --context prod", 78, "leave out --kubeconfig"),
     ] {

@@ -72,7 +72,7 @@ pub(super) const HABITS: &[Habit] = &[
     Habit::new(&["--snapshot-count"], "leave this flag out, because e2d sets it").only_with("etcd-arg"),
     Habit::new(&["--max-request-bytes", "--max-txn-ops"], "pass etcd's own flags as `--etcd-arg --FLAG=VALUE`")
         .only_with("etcd-arg"),
-    Habit::new(&["VALUE"], "each value belongs to a flag; write one of etcd's own as `--etcd-arg --FLAG=VALUE`")
+    Habit::new(&["VALUE"], "each value belongs to a flag; separate a list with commas, and write one of etcd's own flags as `--etcd-arg --FLAG=VALUE`")
         .only_with("etcd-arg"),
     Habit::new(
         &["--insecure-skip-tls-verify"],
@@ -90,6 +90,12 @@ pub(super) const HABITS: &[Habit] = &[
         &["--once", "--oneshot", "--schedule", "--cron"],
         "backups are continuous; while e2d or its agent runs, `e2d snapshot save` takes a snapshot now",
     ),
+    Habit::new(
+        &["-d", "--detach", "--daemon", "--background"],
+        "e2d stays in the foreground; use its systemd service, or end the command with `&`",
+    )
+    .only_with("log-level"),
+    Habit::new(&["--fix", "--repair"], "leave this flag out: `e2d doctor` and `e2d status` print each fix for you to run"),
     Habit::new(&["--rev"], "use `--revision`").only_with("revision"),
     Habit::new(&["-f", "--follow"], "to follow the changes, use `--watch`; for a file of settings, `--config FILE`")
         .only_with("watch"),

@@ -80,9 +80,11 @@ impl GetArgs {
         let mut state = history.state(revision, &range).await?;
         let Some(put) = state.next()? else {
             let error = NotFoundError(escape(&range.start), revision);
-            return Err(
-                Failure::failed_with_hint(error, "`e2d keys log KEY` shows when it existed").reason(Code::KeyNotFound)
-            );
+            return Err(Failure::failed_with_hint(
+                error,
+                "`e2d keys list` shows the exact names, and `e2d keys log KEY` when it existed",
+            )
+            .reason(Code::KeyNotFound));
         };
         let value = state.value(&put)?;
         if args.output == Format::Json {
