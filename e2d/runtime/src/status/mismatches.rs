@@ -42,12 +42,18 @@ pub(super) fn loopback_member(own_url: &str, member_url: &str) -> Option<String>
 /// Names a voter that `etcdctl member add` has added. It counts towards quorum, but no node of e2d takes its place.
 pub(super) fn added_voter(listed: &[Member], stored: &[MemberId]) -> Option<String> {
     let is_added = |member: &&Member| !member.learner && !member.has_started() && !stored.contains(&member.id);
-    let Member { id, peer_url, .. } = listed.iter().find(is_added)?;
 
-    Some(format!(
-        "member {id} ({peer_url}) was added outside e2d, and has not started; `e2d recover` rebuilds the cluster \
-         without it, and `e2d resize` adds members"
-    ))
+    // etcd lists its members only with a quorum, so the last list may be from before the addition.
+    let cause = match (listed.iter().find(is_added), stored) {
+        (Some(Member { id, peer_url, .. }), _) => {
+            format!("member {id} ({peer_url}) was added outside e2d, and has not started")
+        }
+        (None, [_]) => {
+            "a single member lacks quorum if its etcd is blocked, or `etcdctl member add` has added another".into()
+        }
+        (None, _) => return None,
+    };
+    Some(format!("{cause}; `e2d recover` rebuilds the cluster without an added member, and `e2d resize` adds members"))
 }
 
 /// Points to the peer port if a majority runs etcd and none serves. Call it once the local etcd has had time to start.
@@ -112,10 +118,17 @@ mod tests {
             learner,
         };
 
-        assert!(added_voter(&[member("", false)], &[MemberId(1)]).unwrap().contains("was added outside e2d"));
-        assert_eq!(added_voter(&[member("", false)], &[MemberId(2)]), None, "an initial member");
-        assert_eq!(added_voter(&[member("", true)], &[MemberId(1)]), None, "a learner");
-        assert_eq!(added_voter(&[member("b", false)], &[MemberId(1)]), None, "a member that has run");
+        let others = [1, 3].map(MemberId);
+
+        assert!(added_voter(&[member("", false)], &others).unwrap().contains("was added outside e2d"));
+        assert_eq!(added_voter(&[member("", false)], &[1, 2].map(MemberId)), None, "an initial member");
+        assert_eq!(added_voter(&[member("", true)], &others), None, "a learner");
+        assert_eq!(added_voter(&[member("b", false)], &others), None, "a member that has run");
+    }
+
+    #[test]
+    fn a_single_member_without_quorum_is_told_about_member_add() {
+        assert!(added_voter(&[], &[MemberId(1)]).unwrap().contains("`etcdctl member add`"));
     }
 
     #[test]

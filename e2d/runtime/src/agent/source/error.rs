@@ -64,7 +64,7 @@ impl SourceError {
             }
             Code::SourceUnsupported => "set --endpoints to the client URLs of etcd 3.4 to 3.7, usually on port 2379",
             Code::SourceNoLeader => "check the members with `etcdctl endpoint status`",
-            _ => "check that etcd is running, and that --endpoints has its client URLs",
+            _ => "check that etcd is running, and that --endpoints has its client URLs, usually on port 2379",
         };
         hint.to_owned()
     }
