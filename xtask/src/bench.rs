@@ -25,7 +25,7 @@ pub(crate) struct Options {
     /// Repetitions, for benchmarks that repeat [default: depends on the benchmark].
     #[arg(long, value_parser = clap::value_parser!(u16).range(1..))]
     runs: Option<u16>,
-    /// The e2d binary of the previous release, which T13, T21 and T22 compare this build with.
+    /// The e2d binary of the previous release, to compare this build with. T13, T21 and T22 need it; T16 and T19 accept it.
     #[arg(long, value_name = "PATH")]
     previous: Option<Utf8PathBuf>,
     /// Writes the results of the performance goals to docs/reference/benchmarks.md, and the raw samples beside it.

@@ -63,7 +63,7 @@ struct Arguments {
     /// The e2d binary to measure. T17 reads the directory `packages` beside it.
     #[arg(long)]
     e2d: Utf8PathBuf,
-    /// The e2d of the previous release, for T13, T16, T21 and T22.
+    /// The e2d of the previous release, for T13, T16, T19, T21 and T22.
     #[arg(long)]
     previous: Option<Utf8PathBuf>,
     /// The simulator, for the part of T3 that is simulated.

@@ -3,6 +3,7 @@
 mod distance;
 
 use crate::data::{self, Data};
+use crate::machines::Binaries;
 use crate::member;
 use crate::record::{Record, Series, Verdict};
 use crate::run::Run;
@@ -18,6 +19,7 @@ const SIZES: [u64; 2] = [500, 2000];
 const DEFAULT_RUNS: usize = 3;
 const GOAL_SNAPSHOT: f64 = 1.25;
 const GOAL_READ: f64 = 0.8;
+const GOAL_PREVIOUS: f64 = 1.05;
 const GOAL_MEMORY_MB: f64 = 128.0;
 /// What an agent may use once a transfer has ended.
 const GOAL_IDLE_MB: f64 = 64.0;
@@ -44,6 +46,10 @@ pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
     );
     record.data_set = format!("{} MB and {} MB of {}", SIZES[0], SIZES[1], data::DESCRIPTION);
     record.checked = "the key has its value, and etcd serves every object from the last restore".into();
+    if run.previous.is_some() {
+        record.what += " This build and the previous release take turns on the same etcd and backup store.";
+        record.command += " --previous PATH";
+    }
 
     for megabytes in SIZES {
         Box::pin(measure_size(run, record, megabytes)).await?;
@@ -53,32 +59,23 @@ pub(crate) async fn measure(run: &Run, record: &mut Record) -> Result<()> {
 
 async fn measure_size(run: &Run, record: &mut Record, megabytes: u64) -> Result<()> {
     let (mut machine, data) = Machine::start(run, megabytes).await?;
-    let series = |name: &str, unit| Series::new(&format!("{name}, {megabytes} MB"), unit);
-    let [mut save_by_hand, mut save, mut restore_by_hand, mut restore, mut get] =
-        ["snapshot by hand (baseline)", "verified snapshot", "restore by hand (baseline)", "restore", "one key"]
-            .map(|name| series(name, "s"));
-    let [mut peak, mut afterwards] = ["peak memory", "the agent's memory afterwards"].map(|name| series(name, "MB"));
+    let [mut save_by_hand, mut restore_by_hand] =
+        ["snapshot", "restore"].map(|step| Series::new(&format!("{step} by hand (baseline), {megabytes} MB"), "s"));
 
-    let agent = machine.cluster.machines.process(1).context("the agent is not running")?.pid();
+    let mut own = Build::new(&run.binaries, "", megabytes);
+    let mut previous = run.previous.as_ref().map(|binaries| Build::new(binaries, "previous release: ", megabytes));
+
     for turn in 0..run.runs.unwrap_or(DEFAULT_RUNS) {
-        machine.shell(&format!("etcdctl put turn {turn}")).await?;
         machine.time(SAVE_BY_HAND, &mut save_by_hand).await?;
-
-        usage::reset_peak(agent)?;
-        machine.time(r#""$E2D" snapshot save --data-dir n1"#, &mut save).await?;
-        peak.add(usage::peak_mb(agent)?, "snapshot");
-
         machine.time(RESTORE_BY_HAND, &mut restore_by_hand).await?;
         machine.shell("rm -r got copy").await?;
-        afterwards.add(usage::resident_mb(agent)?, "");
 
-        machine.time(&format!("{MEASURED_E2D} keys get {} > value", data::key(7)), &mut get).await?;
-        peak.add(machine.command_memory_mb()?, "one key");
-        ensure!(machine.read("value")? == data::value(7), "`keys get` returned another value");
-
-        machine.shell("rm -rf restored").await?;
-        machine.time(&format!("{MEASURED_E2D} restore --into restored --yes"), &mut restore).await?;
-        peak.add(machine.command_memory_mb()?, "restore");
+        // Neither build always goes first.
+        let mut builds = [Some(&mut own), previous.as_mut()];
+        builds.rotate_left(turn % 2);
+        for build in builds.into_iter().flatten() {
+            Box::pin(build.run_once(&mut machine)).await?;
+        }
     }
     machine.check_restored(data).await?;
 
@@ -89,14 +86,71 @@ async fn measure_size(run: &Run, record: &mut Record, megabytes: u64) -> Result<
         Verdict::at_most(&format!("{megabytes} MB, {what}: ≤ {goal} MB"), measured, goal, "MB")
     };
     record.verdicts.extend([
-        ratio("verified snapshot", save.ratio_to(&save_by_hand), GOAL_SNAPSHOT),
-        ratio("restore", restore.ratio_to(&restore_by_hand), GOAL_READ),
-        ratio("one key, against the restore", get.ratio_to(&restore_by_hand), GOAL_READ),
-        memory("peak memory", peak.worst(), GOAL_MEMORY_MB),
-        memory("memory afterwards", afterwards.worst(), GOAL_IDLE_MB),
+        ratio("verified snapshot", own.save.ratio_to(&save_by_hand), GOAL_SNAPSHOT),
+        ratio("restore", own.restore.ratio_to(&restore_by_hand), GOAL_READ),
+        ratio("one key, against the restore", own.get.ratio_to(&restore_by_hand), GOAL_READ),
+        memory("peak memory", own.peak.worst(), GOAL_MEMORY_MB),
+        memory("memory afterwards", own.afterwards.worst(), GOAL_IDLE_MB),
     ]);
-    record.series.extend([save_by_hand, save, restore_by_hand, restore, get, peak, afterwards]);
+    record.verdicts.extend(previous.iter().flat_map(|previous| own.compare_with(previous)));
+
+    record.series.extend([save_by_hand, own.save, restore_by_hand, own.restore, own.get, own.peak, own.afterwards]);
+    record.series.extend(previous.into_iter().flat_map(|previous| [previous.save, previous.restore, previous.get]));
     machine.cluster.mark_passed()
+}
+
+/// One build of e2d, and its samples.
+struct Build<'a> {
+    binaries: &'a Binaries,
+    save: Series,
+    restore: Series,
+    get: Series,
+    peak: Series,
+    afterwards: Series,
+}
+
+impl<'a> Build<'a> {
+    fn new(binaries: &'a Binaries, prefix: &str, megabytes: u64) -> Self {
+        let series = |name: &str, unit| Series::new(&format!("{prefix}{name}, {megabytes} MB"), unit);
+        Self {
+            binaries,
+            save: series("verified snapshot", "s"),
+            restore: series("restore", "s"),
+            get: series("one key", "s"),
+            peak: series("peak memory", "MB"),
+            afterwards: series("the agent's memory afterwards", "MB"),
+        }
+    }
+
+    async fn run_once(&mut self, machine: &mut Machine<'a>) -> Result<()> {
+        machine.switch_to(self.binaries).await?;
+        let agent = machine.cluster.machines.process(1).context("the agent is not running")?.pid();
+
+        // Each snapshot is of a new revision.
+        machine.shell("etcdctl put turn next").await?;
+        usage::reset_peak(agent)?;
+        machine.time(r#""$E2D" snapshot save --data-dir n1"#, &mut self.save).await?;
+        self.peak.add(usage::peak_mb(agent)?, "snapshot");
+
+        machine.time(&format!("{MEASURED_E2D} keys get {} > value", data::key(7)), &mut self.get).await?;
+        self.peak.add(machine.command_memory_mb()?, "one key");
+        ensure!(machine.read("value")? == data::value(7), "`keys get` returned another value");
+
+        machine.shell("rm -rf restored").await?;
+        machine.time(&format!("{MEASURED_E2D} restore --into restored --yes"), &mut self.restore).await?;
+        self.peak.add(machine.command_memory_mb()?, "restore");
+
+        self.afterwards.add(usage::resident_mb(agent)?, "");
+        Ok(())
+    }
+
+    fn compare_with(&self, previous: &Self) -> [Verdict; 3] {
+        let pairs = [(&self.save, &previous.save), (&self.restore, &previous.restore), (&self.get, &previous.get)];
+        pairs.map(|(own, previous)| {
+            let goal = format!("{}: ≤ {GOAL_PREVIOUS} × the previous release", own.name);
+            Verdict::at_most(&goal, own.ratio_to(previous), GOAL_PREVIOUS, "×")
+        })
+    }
 }
 
 /// One machine with etcd and its agent.
@@ -122,8 +176,20 @@ impl<'a> Machine<'a> {
         Ok((Self { run, cluster }, data))
     }
 
+    /// Restarts the agent with another build, which also runs all later commands.
+    async fn switch_to(&mut self, binaries: &'a Binaries) -> Result<()> {
+        if self.cluster.binaries.e2d == binaries.e2d {
+            return Ok(());
+        }
+        self.cluster.stop_all()?;
+
+        self.cluster.binaries = binaries;
+        self.cluster.start_all()?;
+        until("the restarted agent", async || self.cluster.run_e2d(1, &["status", "--check"]).await).await.map(drop)
+    }
+
     async fn shell(&self, script: &str) -> Result<()> {
-        let (machines, binaries) = (&self.cluster.machines, &self.run.binaries);
+        let (machines, binaries) = (&self.cluster.machines, self.cluster.binaries);
 
         let mut shell = machines.command(1, "sh".into());
         shell.args(["-c", script]).current_dir(machines.dir()).envs([
