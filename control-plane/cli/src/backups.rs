@@ -10,6 +10,7 @@ use control_plane_runtime::error::Reported;
 use control_plane_runtime::local::state_dir::StateDir;
 use e2d_terminal::conventions::Flags as _;
 use e2d_terminal::output::{self, Format, Table};
+use e2d_terminal::time;
 use indicatif::BinaryBytes;
 use std::time::Duration;
 
@@ -62,7 +63,7 @@ pub struct RestoreOptions {
     #[arg(value_name = "SNAPSHOT", group = "point", value_parser = snapshot)]
     snapshot: Option<Selector>,
     /// Restore to this point in time, such as '5 minutes ago' or 2026-11-22T03:00:00Z (RFC 3339)
-    #[arg(long, value_name = "TIME", allow_hyphen_values = true, group = "point")]
+    #[arg(long, value_name = "TIME", value_parser = time::checked, allow_hyphen_values = true, group = "point")]
     at: Option<String>,
     /// Restore to this etcd revision
     #[arg(long, value_name = "NUMBER", group = "point", value_parser = clap::value_parser!(i64).range(1..))]

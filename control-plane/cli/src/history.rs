@@ -16,6 +16,7 @@ use control_plane_undo::{Backups, Filter, Keyring, Point};
 use e2d_terminal::conventions::Flags as _;
 use e2d_terminal::exit::Failure;
 use e2d_terminal::output::{self, Format};
+use e2d_terminal::time;
 use serde_json::json;
 use std::rc::Rc;
 use tokio::signal::unix::{SignalKind, signal};
@@ -52,7 +53,7 @@ pub struct HistoryArgs {
     #[arg(skip)]
     filter: Filter,
     /// Show the changes after this time, such as 1h or 2026-11-22T03:00:00Z [default: as far back as the backups have no gap]
-    #[arg(long, value_name = "TIME", allow_hyphen_values = true)]
+    #[arg(long, value_name = "TIME", value_parser = time::checked, allow_hyphen_values = true)]
     since: Option<String>,
     /// Show the changes after this etcd revision
     #[arg(long, value_name = "NUMBER", conflicts_with = "since", value_parser = clap::value_parser!(i64).range(1..))]

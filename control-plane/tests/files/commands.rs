@@ -47,6 +47,23 @@ fn config_commands_check_and_print_the_cluster_file() -> Result<()> {
 }
 
 #[test]
+fn a_bad_time_is_refused_before_the_cluster_is_looked_up() {
+    let workspace = Workspace::new();
+
+    for command in [
+        "history --since",
+        "browse --at",
+        "undo --since",
+        "undo --since 1h --until",
+        "undo secret/a --at",
+        "restore --at",
+    ] {
+        let run = workspace.run(&format!("{command} yesterday"), 2);
+        assert!(run.stderr.contains("expected a time such as 10m"), "{command}: {run:#?}");
+    }
+}
+
+#[test]
 fn config_commands_take_the_file_as_a_flag_or_an_argument() {
     let workspace = Workspace::new();
     workspace.write("other.yaml", CLUSTERS);

@@ -40,7 +40,6 @@ mod snapshot;
 mod status;
 mod step_down;
 mod take_over;
-mod time;
 mod ui;
 mod upgrade;
 mod version;
@@ -94,6 +93,7 @@ pub mod parsers {
 }
 
 use e2d_runtime::config::{self, DraftConfig, RawConfig, Warning};
+use e2d_terminal::time;
 use std::sync::Once;
 
 /// Logs the warnings of a valid configuration. Call it after [`logging::start`].

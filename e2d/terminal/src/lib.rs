@@ -17,6 +17,8 @@ pub mod paths;
 pub mod reference;
 pub mod spelling;
 pub mod stray;
+#[doc(hidden)]
+pub mod time;
 pub mod version;
 
 mod compat;

@@ -5,12 +5,13 @@ use crate::undo::request::{Options, Request, When};
 use crate::{Commands, Filter, LabelSelector, Point, Window};
 use clap::Args;
 use e2d_terminal::conventions::Flags as _;
+use e2d_terminal::time;
 
 #[derive(Debug, Args)]
 #[group(id = "point", multiple = false)]
 pub struct PointArguments {
     /// Point in time, such as '10m ago' or 2026-11-22T03:00:00Z (RFC 3339)
-    #[arg(long, value_name = "TIME", allow_hyphen_values = true)]
+    #[arg(long, value_name = "TIME", value_parser = time::checked, allow_hyphen_values = true)]
     at: Option<String>,
     /// etcd revision; the state includes the change that `history` shows with this number
     #[arg(long, value_name = "NUMBER", value_parser = clap::value_parser!(i64).range(1..))]
@@ -39,10 +40,10 @@ pub struct Arguments {
     #[arg(long, value_name = "NAME", conflicts_with_all = ["objects", "point"])]
     helm_release: Option<String>,
     /// Undo the deletions after this time, such as 10m or 2026-11-22T03:00:00Z
-    #[arg(long, value_name = "TIME", allow_hyphen_values = true, conflicts_with = "point")]
+    #[arg(long, value_name = "TIME", value_parser = time::checked, allow_hyphen_values = true, conflicts_with = "point")]
     since: Option<String>,
     /// End of that window [default: now]
-    #[arg(long, value_name = "TIME", allow_hyphen_values = true, requires = "since")]
+    #[arg(long, value_name = "TIME", value_parser = time::checked, allow_hyphen_values = true, requires = "since")]
     until: Option<String>,
     /// Give the window as etcd revisions, including both
     #[arg(long, value_name = "FIRST..LAST", conflicts_with_all = ["since", "until", "point"])]

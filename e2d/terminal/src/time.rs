@@ -1,4 +1,4 @@
-//! Parses a TIME argument. `control-plane` passes its own on to e2d, so this serves both binaries.
+//! Parses a TIME argument, for both binaries.
 
 use jiff::tz::TimeZone;
 use jiff::{Span, Timestamp, civil};
@@ -6,10 +6,10 @@ use jiff::{Span, Timestamp, civil};
 const EXPECTED: &str = "expected a time such as 10m, '5 minutes ago', '1h30m ago' or 2026-11-22T03:00:00Z";
 
 /// What `now` means. The newest delta's time is rounded up, and its writer's clock may be ahead of this one.
-pub(super) const LATEST: Timestamp = Timestamp::MAX;
+pub const LATEST: Timestamp = Timestamp::MAX;
 
 /// Parses an RFC 3339 time, a span before `now` with or without "ago", or "now" as [`LATEST`]. A day is 24 hours.
-pub(super) fn parse(text: &str, now: Timestamp) -> Result<Timestamp, String> {
+pub fn parse(text: &str, now: Timestamp) -> Result<Timestamp, String> {
     let text = text.trim();
     if text.eq_ignore_ascii_case("now") {
         return Ok(LATEST);
@@ -30,6 +30,11 @@ pub(super) fn parse(text: &str, now: Timestamp) -> Result<Timestamp, String> {
 
     let time = now.to_zoned(TimeZone::UTC).checked_sub(span.abs()).map_err(|_| EXPECTED)?;
     Ok(time.timestamp())
+}
+
+/// Checks a time that e2d will interpret later, so that a mistake is reported before any cluster is contacted.
+pub fn checked(text: &str) -> Result<String, String> {
+    parse(text, Timestamp::now()).map(|_| text.to_owned())
 }
 
 /// Offers both readings of a time, because the wrong one would restore a state that is hours off.
