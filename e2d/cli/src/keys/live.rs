@@ -66,6 +66,11 @@ impl Live {
         Ok(with_retries(|| async { self.client.clone().write(request()).await }).await?.conflicts)
     }
 
+    /// Returns whether the daemon is an agent that refuses all writes. It refuses even an empty one.
+    pub(super) async fn is_read_only(&self) -> bool {
+        self.write(&[]).await.is_err_and(|status| is_refused_write(&status))
+    }
+
     /// Like [`Self::is_alive_now`], but remembers the result.
     pub(super) async fn is_alive(&mut self, lease: i64) -> Result<bool, Failure> {
         if self.leases.len() >= MAX_CACHED_LEASES {
@@ -136,8 +141,12 @@ async fn with_retries<T, F: Future<Output = Result<Response<T>, Status>>>(call: 
     Box::pin(with_backoff(BACKOFF.into_iter(), is_transient, call)).await.map(Response::into_inner)
 }
 
+fn is_refused_write(status: &Status) -> bool {
+    admin::reason(status) == Some(RunCode::WritesNotAllowed.to_string().as_str())
+}
+
 pub(super) fn failure(status: Status) -> Failure {
-    if admin::reason(&status) == Some(RunCode::WritesNotAllowed.to_string().as_str()) {
+    if is_refused_write(&status) {
         let hint = "restart the agent with --allow-writes, and run the command again";
         return Failure::boxed(Exit::Failed, status.message().into(), Some(hint.into()))
             .reason(RunCode::WritesNotAllowed);

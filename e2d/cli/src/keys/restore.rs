@@ -142,6 +142,9 @@ impl RestoreArgs {
             None
         };
 
+        if next.is_some() && history.agent_epoch.is_some() && live.is_read_only().await {
+            note("warning: the agent is read-only; restart it with --allow-writes before you add --yes");
+        }
         if let Some(undo) = &undo {
             // An undo reads the backups, so they must have the current values before those are replaced.
             let is_destructive = plan.actions.contains(&Action::Overwrite) || plan.actions.contains(&Action::Delete);

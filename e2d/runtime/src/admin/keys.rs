@@ -178,7 +178,7 @@ impl Keys for KeysService {
         let response = client.transaction(transaction(&writes)).await.map_err(|error| to_status(&error))?;
         let mut reply =
             WriteKeysReply { conflicts: Vec::new(), revision: response.header().map_or(0, ResponseHeader::revision) };
-        if response.succeeded() {
+        if response.succeeded() && !writes.is_empty() {
             let keys = writes.iter().filter(|write| write.operation() != Operation::Check).count();
             tracing::info!(by, keys, revision = reply.revision, "wrote keys for an operator");
         }

@@ -1,7 +1,7 @@
 //! The agent's settings, credentials and connection errors, and writes through its socket.
 
 use anyhow::{Result, ensure};
-use e2d_testkit::{EtcdVersion, LogGate, PkiDir, wait_for_text};
+use e2d_testkit::{EtcdVersion, LogGate, PkiDir, capture, wait_for_text};
 use e2d_tests_etcd::{PlainCluster, Setup, WAIT_TIMEOUT};
 
 /// Starts agent 1 with the store, and with no other connection settings than `flags`.
@@ -206,7 +206,13 @@ mod slow {
             let revision = revision.to_string();
             cluster.via_agent(1, &["keys", "restore", "key", "--revision", &revision, mode])
         };
-        restore(&cluster, "--dry-run")?;
+        let warns_in_preview = |cluster: &PlainCluster| -> Result<bool> {
+            let mut preview = cluster.e2d_command(1)?;
+            preview.args(["keys", "restore", "key", "--revision", &revision.to_string()]);
+            let [_, stderr] = capture(preview.arg("--data-dir").arg(cluster.agent_dir(1)))?;
+            Ok(stderr.contains("--allow-writes"))
+        };
+        assert!(warns_in_preview(&cluster)?, "the preview hid that the agent is read-only");
         let refusal = format!("{:#}", restore(&cluster, "--yes").unwrap_err());
         assert!(refusal.contains("WritesNotAllowed"), "{refusal}");
         assert_eq!(cluster.revision()?, revision + 1);
@@ -214,6 +220,7 @@ mod slow {
         cluster.stop_agent(1)?;
         cluster.start_agent(1, &["--allow-writes"])?;
         cluster.wait_healthy(1)?;
+        assert!(!warns_in_preview(&cluster)?, "the preview called a writable agent read-only");
         restore(&cluster, "--yes")?;
         assert_eq!(cluster.etcdctl(&["get", "key", "--print-value-only"])?.trim(), "value");
         cluster.finish(&LogGate::new())
