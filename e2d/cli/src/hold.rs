@@ -1,13 +1,13 @@
 //! `e2d hold` and `e2d release`: suspend and re-enable automatic actions.
 
 use super::exit::Failure;
-use super::output::print;
+use super::output::{note, print};
 use super::rpc;
 use super::site::SiteArgs;
 use clap::Args;
 use e2d_core::protocol::hold::MAX_REASON;
 use e2d_runtime::config::duration;
-use e2d_runtime::proto::{HoldRequest, ReleaseRequest};
+use e2d_runtime::proto::{HoldRequest, ReleaseRequest, StatusRequest};
 use e2d_runtime::status::text::duration;
 use std::time::Duration;
 
@@ -56,7 +56,15 @@ impl ReleaseArgs {
         print(&match reply.released {
             None => "no hold is active\n".to_owned(),
             Some(hold) => format!("hold released with {} remaining: {}\n", duration(hold.seconds), hold.reason),
-        })
+        })?;
+
+        // The hold has ended, so a failed status request must not fail the command.
+        let status = rpc::call(&self.site, async |mut client| client.status(StatusRequest {}).await);
+        let is_paused = status.is_ok_and(|status| status.lineage.is_some_and(|lineage| lineage.state == "paused"));
+        if is_paused {
+            note("the cluster is paused, which is not a hold; `e2d resume` starts it again");
+        }
+        Ok(())
     }
 }
 

@@ -70,8 +70,8 @@ impl VerifyArgs {
 }
 
 /// Names only the commands that would replace one of the certificates with a problem.
-fn remedies(inspection: &Inspection, problems: &[Problem], now: Timestamp) -> String {
-    let files = inspection.files.iter().filter(|file| problems.iter().any(|problem| problem.path == file.path));
+fn remedies(inspection: &Inspection, found: &[Problem], now: Timestamp) -> String {
+    let files = inspection.files.iter().filter(|file| found.iter().any(|problem| problem.path == file.path));
     let reports = files.filter_map(|file| match &file.content {
         Content::Certificates { certificates } => certificates.first(),
         _ => None,
@@ -84,6 +84,12 @@ fn remedies(inspection: &Inspection, problems: &[Problem], now: Timestamp) -> St
     }
     if leaves.iter().any(|leaf| matches!(leaf.verdict, Verdict::Refused(_))) {
         remedies.push("`e2d pki gencerts` and `e2d pki issue` reissue certificates from the current CA");
+    }
+
+    // A missing SAN is the only problem that depends on `--hosts`.
+    let lacks_san = found.len() > problems(inspection, &BTreeSet::new(), now).len();
+    if lacks_san {
+        remedies.push("to add a SAN, repeat `e2d pki gencerts` or `e2d pki issue` with the old and the new --hosts");
     }
     remedies.push("`e2d pki inspect` shows details");
     remedies.join("; ")

@@ -150,6 +150,18 @@ fn single_node_refuses_removal_and_step_down() -> Result<()> {
     Ok(())
 }
 
+#[test]
+fn release_on_a_paused_cluster_points_to_resume() -> Result<()> {
+    let cluster = Cluster::bootstrap("release-paused", EtcdVersion::V3_6, 1)?;
+    let (_, while_serving) = cluster.outputs(0, &["release"])?;
+    ensure!(!while_serving.contains("e2d resume"), "{while_serving}");
+
+    cluster.run_ok(0, &["pause", "--yes"])?;
+    let (_, while_paused) = cluster.outputs(0, &["release"])?;
+    ensure!(while_paused.contains("`e2d resume`"), "{while_paused}");
+    cluster.finish(&base_log_gate())
+}
+
 mod slow {
     use super::*;
 

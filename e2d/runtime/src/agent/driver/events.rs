@@ -108,7 +108,7 @@ impl Driver {
         let due = self.store_warning_due.get_or_insert(now + stall::FIRST_WARNING_AFTER);
         if now >= *due {
             *due = now + stall::REPEAT_INTERVAL;
-            let hint = "run `e2d doctor`, which tests the backup store";
+            let hint = "run `e2d doctor` with the agent's --data-dir, which tests the backup store";
             tracing::warn!(error = message, hint, reason, "cannot back up etcd; retrying");
         }
     }
