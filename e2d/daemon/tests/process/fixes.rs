@@ -72,6 +72,19 @@ fn torn_database_is_restored_by_the_printed_command() -> Result<()> {
     cluster.finish(&log_gate())
 }
 
+#[test]
+fn backup_store_on_only_one_node_is_named_on_both() -> Result<()> {
+    let mut cluster = Cluster::new("one-store", EtcdVersion::V3_6, 3)?;
+    cluster.start(0)?;
+    cluster.set_store_url("");
+    cluster.start(1)?;
+
+    for (n, advice) in [(0, "has no backup store, but this node has one"), (1, "has a backup store, but")] {
+        cluster.wait_status(n, advice, |status| status["advice"][0].to_string().contains(advice))?;
+    }
+    cluster.finish(&base_log_gate())
+}
+
 mod slow {
     use super::*;
     use etcd_client::{AlarmAction, AlarmOptions, AlarmType};

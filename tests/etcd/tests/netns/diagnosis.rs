@@ -148,3 +148,20 @@ fn single_node_with_a_full_disk_advises_freeing_space() -> Result<()> {
         .allow("EtcdPidFileError", because);
     cluster.finish(&gate.allow("failed to write the decision log", because))
 }
+
+#[test]
+fn blocked_peer_port_is_named_until_it_is_opened() -> Result<()> {
+    let mut cluster = Setup::new("peer_port", 3).build()?;
+    let names_port = |status: &Value| status["advice"].to_string().contains("open TCP 2380");
+    for (a, b) in [(1, 2), (1, 3), (2, 3)] {
+        cluster.network().cut_port(a, b, 2380)?;
+    }
+
+    cluster.start_all()?;
+    cluster.wait_status(1, "the advice to open the peer port", names_port)?;
+
+    cluster.network().heal_all()?;
+    cluster.wait_healthy("with the peer port open")?;
+    cluster.wait_status(1, "the advice to end", |status| !names_port(status))?;
+    cluster.finish(&log_gate())
+}

@@ -2,7 +2,7 @@
 
 use crate::log_gate;
 use anyhow::{Result, bail, ensure};
-use e2d_testkit::{blocks, manual};
+use e2d_testkit::{blocks, is_waiting, manual};
 use e2d_tests_etcd::{Cluster, Setup, Store};
 use jiff::Timestamp;
 use std::time::Duration;
@@ -161,4 +161,20 @@ mod smoke {
         cluster.assert_no_loss("although the surviving disk had them")?;
         cluster.finish(&log_gate())
     }
+}
+
+#[test]
+fn request_through_a_spare_ends_when_the_members_serve() -> Result<()> {
+    let mut cluster = Setup::new("request_on_spare", 1).spares(1).build()?;
+    cluster.start(1)?;
+    cluster.wait_healthy("at bootstrap")?;
+    cluster.start(2)?;
+    cluster.wait_status(2, "the node to become a spare", |status| is_waiting(status, "ClusterFull"))?;
+
+    cluster.run_e2d(1, &["pause", "--yes"])?;
+    cluster.wait_status(2, "the pause", |status| status["lineage"]["state"] == "paused")?;
+    let outcome = cluster.run_e2d(2, &["resume", "--timeout", "1m"])?;
+
+    ensure!(outcome.contains("this node is a spare"), "{outcome}");
+    cluster.finish(&log_gate())
 }
