@@ -165,9 +165,9 @@ mod smoke {
 
 #[test]
 fn request_through_a_spare_ends_when_the_members_serve() -> Result<()> {
-    let mut cluster = Setup::new("request_on_spare", 1).spares(1).build()?;
+    let mut cluster = Setup::new("request_on_spare", 2).size_flag(1).build()?;
     cluster.start(1)?;
-    cluster.wait_healthy("at bootstrap")?;
+    cluster.wait_serving("with a single member")?;
     cluster.start(2)?;
     cluster.wait_status(2, "the node to become a spare", |status| is_waiting(status, "ClusterFull"))?;
 
