@@ -185,7 +185,10 @@ impl<'a> Machine<'a> {
 
         self.cluster.binaries = binaries;
         self.cluster.start_all()?;
-        until("the restarted agent", async || self.cluster.run_e2d(1, &["status", "--check"]).await).await.map(drop)
+        until("the restarted agent", async || self.cluster.run_e2d(1, &["status", "--check"]).await).await?;
+
+        // A restarted agent may take a snapshot of its own, for which the timed one would have to wait.
+        self.cluster.run_e2d(1, &["snapshot", "save"]).await
     }
 
     async fn shell(&self, script: &str) -> Result<()> {
