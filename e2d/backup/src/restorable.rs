@@ -102,10 +102,16 @@ pub async fn last_written(
     stream: Stream,
     after: Revision,
 ) -> Result<Revision, StoreError> {
-    let names = delta::list_usable(store, keys, stream, after).await?;
-    let last_delta = names.last_key_value().map_or(after, |(name, _)| name.last);
-    let record = branches::read(store).await?;
-    Ok(last_delta.max(last_recorded(store, contents, &record.branches, stream).await?))
+    let record = branches::read(store).await?.branches;
+    let history = branches::history_in(store, &record, stream);
+
+    let (listing, recorded) = tokio::join!(
+        delta::list_versions(store, keys, stream, &history, after, Revision(i64::MAX)),
+        last_recorded(store, contents, &record, stream),
+    );
+
+    let last_delta = listing?.deltas.last_key_value().map_or(after, |(name, _)| name.last);
+    Ok(last_delta.max(recorded?))
 }
 
 /// Returns the highest revision for which there is evidence other than a delta: the record of a graceful shutdown or

@@ -66,6 +66,17 @@ impl<T> Default for CachedObject<T> {
 }
 
 impl<T> CachedObject<T> {
+    /// Runs `read` only if a version is wanted.
+    async fn read(
+        wanted: Option<ListedVersion>,
+        read: impl Future<Output = Result<ReadResult<T>, StoreError>>,
+    ) -> Result<Self, StoreError> {
+        if wanted.is_none() {
+            return Ok(Self::default());
+        }
+        Ok(Self(Some((wanted, read.await?))))
+    }
+
     /// Returns the listed version if it is not cached. Failed reads are always retried.
     fn version_to_read(&self, listed: Option<ListedVersion>) -> Option<ListedVersion> {
         listed.filter(|listed| !matches!(&self.0, Some((Some(seen), ReadResult::Done(_))) if seen == listed))
@@ -147,13 +158,11 @@ impl Objects {
     /// Fetches the objects in `wanted`. An error that affects only one object is recorded in the result instead of
     /// returned.
     pub(super) async fn read(store: &dyn Store, name: SnapshotName, wanted: PendingReads) -> Result<Self, StoreError> {
-        let mut read = Self::default();
-        if wanted.manifest.is_some() {
-            read.manifest = CachedObject(Some((wanted.manifest, read_manifest(store, name).await?)));
-        }
-        if wanted.check.is_some() {
-            read.check = CachedObject(Some((wanted.check, read_check(store, name).await?)));
-        }
+        let (manifest, check) = tokio::join!(
+            CachedObject::read(wanted.manifest, read_manifest(store, name)),
+            CachedObject::read(wanted.check, read_check(store, name)),
+        );
+        let mut read = Self { manifest: manifest?, check: check?, ..Self::default() };
 
         let is_encrypted = wanted.is_encrypted || read.is_encrypted();
         if wanted.key.is_some() || (is_encrypted && wanted.is_key_unlisted) {

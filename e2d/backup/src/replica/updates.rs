@@ -23,7 +23,8 @@ const MAX_BYTES: usize = 4 << 20;
 /// A writer that has missed one learns of it from its own conflict.
 const RECHECK_INTERVAL: Duration = Duration::from_mins(15);
 
-/// Returns a handle of a store that may be a replica, whose reads follow the updates of an immutable one.
+/// Returns a handle of a store that may be a replica, whose reads follow the updates of an immutable one. That is
+/// `store` itself if it has none.
 pub async fn follow_updates(store: Arc<dyn Store>) -> Result<Arc<dyn Store>, StoreError> {
     Ok(if any_update_in(&*store).await? { with_updates(store) } else { store })
 }

@@ -1,6 +1,6 @@
 //! Tests the catalogue with unreadable objects, and the request cost of polling.
 
-use crate::spy_store::SpyStore;
+use crate::spy_store::{Quirk, ROUND_TRIP, SpyStore};
 use e2d_backup::branches;
 use e2d_backup::catalogue::{self, Contents, Reader};
 use e2d_backup::choice::{SelectionCriteria, SkipReason, Trust, choose};
@@ -11,7 +11,7 @@ use e2d_backup::snapshot::{
     Part, SnapshotName, StoredSnapshot,
 };
 use e2d_backup::store::{Fault, Key, MemoryStore, Store, StoreError};
-use e2d_backup::{lineage, retention};
+use e2d_backup::{lineage, restorable, retention};
 use e2d_core::base::id::{ClusterId, Digest, Epoch, LineageId, MemberId, NodeId, Nonce, Revision, SnapshotId};
 use e2d_core::observe::OtherBackups;
 use e2d_core::protocol::retention::Rules;
@@ -20,6 +20,7 @@ use e2d_core::state::lineage::{Claim, ClaimKind, Lineage, LineageState, PastEpoc
 use jiff::Timestamp;
 use std::sync::Arc;
 use std::time::Duration;
+use tokio::time::Instant;
 
 const LINEAGE: LineageId = LineageId(0xabc);
 const WANTED: SelectionCriteria =
@@ -517,6 +518,28 @@ async fn polling_lists_only_new_deltas_between_rescans() {
     tokio::time::advance(Duration::from_mins(30)).await;
     let contents = reader.read().await.unwrap();
     assert_eq!(contents.reachable_revision(&contents.archives[2]), Revision(99), "a rescan finds the gap");
+}
+
+/// T19: a restore waits for these requests before its download begins. The time is virtual.
+#[tokio::test(start_paused = true)]
+async fn independent_requests_share_a_round_trip() {
+    let memory = MemoryStore::new();
+    for revision in 1..=10 {
+        insert_verified(&memory, revision);
+    }
+    insert_delta_at(&memory, 1, 11);
+    let store: Arc<dyn Store> = SpyStore::new(memory, Some(Quirk::Remote));
+    let keys = Keys::default();
+
+    let start = Instant::now();
+    let contents = catalogue::read_snapshots(&store, &keys).await.unwrap();
+    assert_eq!(start.elapsed(), 3 * ROUND_TRIP, "the branch record, the listing, and all manifests and results");
+
+    let start = Instant::now();
+    let stream = contents.archives[0].stream();
+    let written = restorable::last_written(&*store, &keys, &contents, stream, Revision(10)).await.unwrap();
+    assert_eq!(written, Revision(11));
+    assert_eq!(start.elapsed(), 2 * ROUND_TRIP, "the branch record, and the deltas with the liveness record");
 }
 
 /// S14: an hourly prune lists only the newly expired deltas. It skips the delete markers before them and the recent

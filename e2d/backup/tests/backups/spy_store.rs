@@ -4,6 +4,7 @@ use e2d_backup::store::{
     BoxFuture, Condition, Download, Key, MemoryStore, Object, Page, Prefix, Span, Store, StoreError, Version,
 };
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 use tokio::io::AsyncRead;
 
 /// A way in which a store misbehaves.
@@ -21,7 +22,11 @@ pub(crate) enum Quirk {
     DeniesReads,
     /// Objects can be created, but not replaced.
     Immutable,
+    /// Each listing, and each read of a small object, takes [`ROUND_TRIP`].
+    Remote,
 }
+
+pub(crate) const ROUND_TRIP: Duration = Duration::from_millis(50);
 
 #[derive(Debug)]
 pub(crate) struct SpyStore {
@@ -36,6 +41,12 @@ pub(crate) struct SpyStore {
 impl SpyStore {
     pub(crate) fn new(memory: MemoryStore, quirk: Option<Quirk>) -> Arc<Self> {
         Arc::new(Self { memory, reads: Mutex::default(), lists: Mutex::default(), quirk })
+    }
+
+    async fn wait_for_response(&self) {
+        if let Some(Quirk::Remote) = self.quirk {
+            tokio::time::sleep(ROUND_TRIP).await;
+        }
     }
 }
 
@@ -54,7 +65,11 @@ impl Store for SpyStore {
             let object = key.to_string();
             return Box::pin(async { Err(StoreError::Denied { object, source: "the key has expired".into() }) });
         }
-        self.memory.get(key, limit_bytes)
+
+        Box::pin(async move {
+            self.wait_for_response().await;
+            self.memory.get(key, limit_bytes).await
+        })
     }
 
     fn put<'a>(
@@ -78,6 +93,7 @@ impl Store for SpyStore {
     ) -> BoxFuture<'a, Result<Page, StoreError>> {
         self.lists.lock().unwrap().push(after.cloned());
         Box::pin(async move {
+            self.wait_for_response().await;
             match self.quirk {
                 Some(Quirk::OmitsData) => {
                     let mut page = self.memory.list(prefix, after, limit).await?;
@@ -96,7 +112,9 @@ impl Store for SpyStore {
                     }
                     Ok(page)
                 }
-                Some(Quirk::DeniesReads | Quirk::Immutable) | None => self.memory.list(prefix, after, limit).await,
+                Some(Quirk::DeniesReads | Quirk::Immutable | Quirk::Remote) | None => {
+                    self.memory.list(prefix, after, limit).await
+                }
                 Some(Quirk::Endless) => Ok(Page { more: true, ..self.memory.list(prefix, None, limit).await? }),
             }
         })

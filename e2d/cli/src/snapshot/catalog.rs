@@ -154,25 +154,48 @@ pub(crate) fn open(site: &SiteConfig) -> Result<(Arc<dyn Store>, Keys), Failure>
     Ok((store, keys))
 }
 
+/// How much of a catalog is read.
+#[derive(Clone, Copy)]
+enum Depth {
+    Snapshots,
+    WithDeltas,
+}
+
+impl Depth {
+    async fn read(self, store: Arc<dyn Store>, keys: &Keys) -> Result<(Reader, Contents), StoreError> {
+        let mut reader = Reader::of_all(store, keys.clone());
+        let contents = match self {
+            Self::Snapshots => reader.snapshots().await?,
+            Self::WithDeltas => reader.read().await?,
+        };
+        Ok((reader, contents))
+    }
+}
+
 impl Catalog {
     /// Opens the backup store and reads its catalog. Writes nothing.
     pub(crate) async fn open(site: &SiteConfig) -> Result<Self, Failure> {
-        let (mut reader, keys) = Self::reader(site).await?;
-        let contents = reader.read().await.map_err(|error| cannot_open(site, error))?;
-        Self::with_contents(&reader, keys, contents).await
+        Box::pin(Self::read(site, Depth::WithDeltas)).await
     }
 
     /// Like [`Self::open`], for a caller that lists the deltas itself.
     pub(crate) async fn open_without_deltas(site: &SiteConfig) -> Result<Self, Failure> {
-        let (mut reader, keys) = Self::reader(site).await?;
-        let contents = reader.snapshots().await.map_err(|error| cannot_open(site, error))?;
-        Self::with_contents(&reader, keys, contents).await
+        Box::pin(Self::read(site, Depth::Snapshots)).await
     }
 
-    async fn reader(site: &SiteConfig) -> Result<(Reader, Keys), Failure> {
+    async fn read(site: &SiteConfig, depth: Depth) -> Result<Self, Failure> {
         let (store, keys) = open_for_reading(site).await?;
-        let store = follow_updates(store).await.map_err(|error| cannot_open(site, error))?;
-        Ok((Reader::of_all(store, keys.clone()), keys))
+
+        // Only an immutable replica has updates, so the first read does not wait to learn of them.
+        let (followed, mut read) = tokio::join!(follow_updates(store.clone()), depth.read(store.clone(), &keys));
+        let followed = followed.map_err(|error| cannot_open(site, error))?;
+        let has_updates = !Arc::ptr_eq(&followed, &store);
+        if has_updates {
+            read = depth.read(followed, &keys).await;
+        }
+
+        let (reader, contents) = read.map_err(|error| cannot_open(site, error))?;
+        Self::with_contents(&reader, keys, contents).await
     }
 
     async fn with_contents(reader: &Reader, keys: Keys, contents: Contents) -> Result<Self, Failure> {

@@ -108,6 +108,22 @@ fn a_replica_whose_marker_is_stuck_in_an_earlier_epoch_restores_the_later_one() 
     cluster.finish(&allowing(&[]))
 }
 
+/// A replica in an immutable bucket has the current content of its marker only under `updates/`.
+#[test]
+fn a_command_follows_the_updates_of_an_immutable_replica() -> Result<()> {
+    let mut cluster = replicated("replica-updates")?;
+    cluster.stop(0)?;
+    cluster.sh(0, "mv replica/replica current && echo outdated > replica/replica")?;
+    in_replica(&cluster, "").unwrap_err();
+
+    let base = cluster.sh(0, "sha256sum replica/replica | cut -c1-64")?;
+    let directory = format!("replica/updates/replica/{}", base.trim());
+    cluster.sh(0, &format!("mkdir -p {directory} && mv current {directory}/{}", u32::MAX))?;
+
+    assert_eq!(in_replica(&cluster, "")?, "first");
+    cluster.finish(&allowing(&[]))
+}
+
 #[test]
 fn nodes_with_other_backup_settings_are_reported() -> Result<()> {
     let mut cluster = Cluster::new("settings-differ", EtcdVersion::V3_6, 3)?;
