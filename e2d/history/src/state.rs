@@ -31,7 +31,7 @@ impl State {
             if record.position.revision > revision {
                 break;
             }
-            if let Some(change) = record.change()?.filter(|change| range.contains(&change.key)) {
+            if let Some(change) = record.change_if(|key| range.contains(key))? {
                 changes.push(change)?;
             }
         }
@@ -86,7 +86,7 @@ impl History {
             if record.position.revision > revision {
                 break;
             }
-            if let Some(change) = record.change()?.filter(|change| range.contains(&change.key)) {
+            if let Some(change) = record.change_if(|key| range.contains(key))? {
                 emit(Event::Change(change, Some(record.key_value()?.value)));
             }
         }

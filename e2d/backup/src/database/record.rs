@@ -97,6 +97,14 @@ impl Record {
             value_bytes: value.len() as u64,
         }))
     }
+
+    /// Like [`Self::change`], but validates the record, and copies its value only if its key is wanted.
+    pub fn change_if(&self, is_wanted: impl FnOnce(&[u8]) -> bool) -> Result<Option<Change>, DatabaseError> {
+        match head(self.position, self.deletion, &self.value)? {
+            Some(head) if is_wanted(&head.key) => self.change(),
+            _ => Ok(None),
+        }
+    }
 }
 
 /// A put or delete without its value. Changes sort by key, then in the order in which they were made.
@@ -196,6 +204,22 @@ mod tests {
         assert_eq!((record(false), record(true)), (key(b""), key(b"t")));
         for wrong in [key(b"x"), key(b"tt"), key(b"")[1..].to_vec(), vec![], [0xff; 17].to_vec()] {
             assert_eq!(Position::parse(&wrong), None, "{wrong:?}");
+        }
+    }
+
+    #[test]
+    fn only_a_record_of_a_wanted_key_is_described() {
+        let position = Position { revision: Revision(5), change: 0 };
+        let put =
+            KeyValue { key: b"k".into(), create_revision: 4, mod_revision: 5, version: 2, value: vec![7; 9], lease: 3 };
+        let tombstone = KeyValue { key: b"k".into(), ..KeyValue::default() };
+
+        for (deletion, key_value) in [(false, put), (true, tombstone)] {
+            let record = Record { position, deletion, value: key_value.encode_to_vec() };
+            let change = record.change().unwrap().unwrap();
+
+            assert_eq!(record.change_if(|key| key == b"k").unwrap(), Some(change));
+            assert_eq!(record.change_if(|key| key == b"other").unwrap(), None);
         }
     }
 
