@@ -13,6 +13,7 @@ use crate::config::{
 };
 use secrecy::ExposeSecret as _;
 use std::net::{Ipv4Addr, SocketAddr};
+use std::sync::LazyLock;
 
 /// Parses and validates the agent's settings. With `--kubeadm`, it reads kubeadm's manifests.
 pub fn parse_agent(raw: &RawConfig) -> Result<(AgentConfig, Vec<Warning>), InvalidConfigError> {
@@ -24,10 +25,24 @@ pub fn parse_agent(raw: &RawConfig) -> Result<(AgentConfig, Vec<Warning>), Inval
 
     let mut reader = Reader::new(raw)?;
     let config = reader.agent();
-    let config = reader.finish(config)?;
+    let config = reader.finish(config).map_err(with_agent_keys)?;
 
     warnings.extend(unused_tls_files(&config.source));
     Ok((config, warnings))
+}
+
+/// Makes each error list the values that the agent allows, which can be fewer than those of `e2d run`.
+fn with_agent_keys(mut error: InvalidConfigError) -> InvalidConfigError {
+    static KEYS: LazyLock<Vec<Decl>> = LazyLock::new(|| own::all().collect());
+
+    for problem in &mut error.problems {
+        if let ConfigError::BadValue { key, .. } = problem
+            && let Some(agent_key) = KEYS.iter().find(|agent_key| agent_key.name == key.name)
+        {
+            *key = agent_key;
+        }
+    }
+    error
 }
 
 /// Without TLS, the agent never opens these files, so not even a wrong path would show.
@@ -242,6 +257,17 @@ mod tests {
             let message = parse_agent(&raw(&[(name, value)], &[])).unwrap_err().problems[0].to_string();
             assert!(message.starts_with(&format!("{name} = ")) && !message.contains("hunter2"), "{message}");
         }
+    }
+
+    #[test]
+    fn an_error_offers_only_values_that_the_agent_accepts() {
+        let message_for = |name, value| parse_agent(&raw(&[(name, value)], &[])).unwrap_err().problems[0].to_string();
+
+        let store = message_for("snapshot-url", "ftp://backups/");
+        assert!(store.ends_with("az://CONTAINER/PREFIX/ or gs://BUCKET/PREFIX/"), "{store}");
+
+        let interval = message_for("delta-interval", "0");
+        assert!(interval.ends_with("allowed: a duration from 100ms to 365d"), "{interval}");
     }
 
     #[test]
