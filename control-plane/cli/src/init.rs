@@ -32,6 +32,7 @@ const ONE_ZONE: &str = "
     zones: [a]";
 const WEB_IDENTITY: &str = "
   # Pods assume IAM roles with their service account tokens (IRSA), which makes kube2iam unnecessary.
+  # Name the role in the service account's annotation `eks.amazonaws.com/role-arn`.
   workload_identity: true";
 
 /// Arguments of `init`.
