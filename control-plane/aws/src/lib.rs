@@ -15,6 +15,7 @@ mod groups;
 mod identity;
 mod images;
 mod instance_types;
+mod key_pairs;
 mod keys;
 mod leftovers;
 mod load_balancers;

@@ -189,6 +189,7 @@ pub enum Code {
     RotationPending,
     CredentialInUse,
     TrialRefused,
+    KeyPairNotFound,
 }
 
 impl Code {

@@ -11,6 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Current {
     pub(crate) controller_type: Option<String>,
+    pub(crate) key_pair: Option<String>,
     /// The instance types of all node groups.
     pub(crate) worker_types: BTreeSet<String>,
     /// The first instance type of each node group, by the name of its Auto Scaling group.
@@ -51,6 +52,7 @@ impl Current {
                     let is_controller = !data["NetworkInterfaces"][0]["NetworkInterfaceId"].is_null();
                     if is_controller {
                         current.controller_type = text(&data["InstanceType"]);
+                        current.key_pair = text(&data["KeyName"]);
                     }
                 }
                 "AWS::AutoScaling::AutoScalingGroup" if is_node_group(id) => {
@@ -104,7 +106,7 @@ mod tests {
     #[test]
     fn the_choices_are_read_from_a_rendered_template() {
         let file = "{sysenv: dev, region: us-east-1, public_base_domain: internal, subnet_ids: [subnet-a, subnet-b], \
-            clusters: [{service_cidr: 10.96.0.0/16, controller_count: 1, instance_type: m5.large, \
+            key_pair: ops, clusters: [{service_cidr: 10.96.0.0/16, controller_count: 1, instance_type: m5.large, \
             node_groups: [{name: a, instance_types: [c5.large, c6i.large], max_size: 1}], \
             load_balancer: {scheme: internal, domains: [example.com]}}]}";
         let file: ClusterFile = serde_saphyr::from_str(file).unwrap();
@@ -118,6 +120,7 @@ mod tests {
         let subnets: BTreeSet<String> = ["subnet-a".into(), "subnet-b".into()].into();
         let expected = Current {
             controller_type: Some("m5.large".into()),
+            key_pair: Some("ops".into()),
             worker_types: ["c5.large".into(), "c6i.large".into()].into(),
             preferred_types: [(config.names.node_group("a"), "c5.large".into())].into(),
             other_image: None,

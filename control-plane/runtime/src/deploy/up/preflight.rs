@@ -4,6 +4,7 @@
 
 mod free_plan;
 mod instance_types;
+mod key_pair;
 mod network;
 mod observe;
 mod quotas;
@@ -51,7 +52,7 @@ pub(super) async fn check(
 }
 
 fn decide(world: &World) -> Result<Vec<String>, Coded> {
-    let checks = [instance_types::check, free_plan::check, network::check, quotas::check];
+    let checks = [instance_types::check, free_plan::check, key_pair::check, network::check, quotas::check];
     let findings = checks.into_iter().flat_map(|check| check(world));
     let outcomes = findings.map(|Finding { code, message, hint, is_fatal }| {
         if is_fatal {

@@ -1,6 +1,6 @@
 //! Reads the account for the checks. The number of requests does not grow with the number of node groups.
 
-use super::world::{AccountPlan, Fleet, Usage, World};
+use super::world::{AccountPlan, Fleet, KeyPair, Usage, World};
 use crate::deploy::deployed::{Deployed, Target};
 use crate::deploy::discovery::{self, Current, Network};
 use anyhow::{Context as _, Result};
@@ -16,7 +16,7 @@ const QUOTA_TIMEOUT: Duration = Duration::from_secs(15);
 /// Gathers the input of the preflight checks: the machines that `up` would add, and the account's instance types, free
 /// addresses, DNS records and quotas. `deployed` is `None` for a new cluster.
 ///
-/// A failed lookup of a quota or the plan is recorded in the result. Any other failure is an error.
+/// A failed lookup of a quota, the plan or the key pair is recorded in the result. Any other failure is an error.
 pub(super) async fn observe(
     target: &Target,
     config: &Config,
@@ -83,7 +83,13 @@ pub(super) async fn observe(
         has_peers: !config.peered_cidrs.is_empty() || !facts.prefix_lists.is_empty(),
         usage: BTreeMap::new(),
         account_plan: AccountPlan::Unrestricted,
+        key_pair: None,
     };
+
+    if let Some(name) = config.key_pair.clone() {
+        let existing = bounded(async { Ok(aws.key_pair_names().await?) }).await;
+        world.key_pair = Some(KeyPair { name, existing });
+    }
 
     if world.has_new_type() && target.names.partition() == "aws" {
         world.account_plan = bounded(account_plan(aws)).await.unwrap_or_else(AccountPlan::Unknown);

@@ -2,7 +2,7 @@
 
 use super::instance_types::{CONTROLLER_PODS, WORKER_PODS};
 use super::observe::worker_fleet;
-use super::world::{AccountPlan, Fleet, Usage};
+use super::world::{AccountPlan, Fleet, KeyPair, Usage};
 use super::*;
 use crate::cluster::ClusterFile;
 use crate::deploy::discovery::Current;
@@ -266,6 +266,36 @@ fn a_new_cluster_that_an_operator_on_the_internet_cannot_reach_gets_a_warning() 
     world.controllers.subnets = subnets(false);
     assert_warning(&world, &["api_access_cidrs: ", "private subnets"]);
     assert_clean(&World { api_access_cidrs: vec!["10.8.0.0/16".parse().unwrap()], ..world });
+}
+
+fn with_key_pair(world: World, name: &str, existing: &[&str]) -> World {
+    let existing = Ok(existing.iter().map(ToString::to_string).collect());
+    World { key_pair: Some(KeyPair { name: name.into(), existing }), ..world }
+}
+
+#[test]
+fn a_missing_key_pair_is_refused_unless_it_is_deployed() {
+    assert_clean(&with_key_pair(valid(), "ops", &["ci", "ops"]));
+    assert_refused(&with_key_pair(valid(), "Ops", &["ci", "ops"]), &["key_pair: here has no", "exists: ci, ops"]);
+    assert_refused(&with_key_pair(deployed(valid()), "ops", &[]), &["KeyPairNotFound", "`ssh_users`"]);
+
+    let mut deleted = with_key_pair(deployed(valid()), "ops", &[]);
+    deleted.current.key_pair = Some("ops".into());
+    assert_warning(&deleted, &["KeyPairNotFound", "no instance can launch"]);
+}
+
+#[test]
+fn the_value_of_a_missing_key_pair_is_not_shown() {
+    let error = decide(&with_key_pair(valid(), "hunter2", &[])).unwrap_err();
+
+    assert!(!format!("{error:?}").contains("hunter2"));
+}
+
+#[test]
+fn a_failed_lookup_of_the_key_pair_only_warns() {
+    let key_pair = Some(KeyPair { name: "ops".into(), existing: Err("denied".into()) });
+
+    assert_warning(&World { key_pair, ..valid() }, &["key_pair: cannot check", "denied"]);
 }
 
 #[test]

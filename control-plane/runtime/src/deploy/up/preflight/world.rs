@@ -38,6 +38,14 @@ pub(super) struct World {
     /// The quotas that were looked up, or why the lookup failed.
     pub(super) usage: BTreeMap<Quota, Result<Usage, String>>,
     pub(super) account_plan: AccountPlan,
+    pub(super) key_pair: Option<KeyPair>,
+}
+
+/// The key pair that the cluster file names.
+pub(super) struct KeyPair {
+    pub(super) name: String,
+    /// The names of the region's key pairs, or why the lookup failed.
+    pub(super) existing: Result<BTreeSet<String>, String>,
 }
 
 /// Whether the account's plan limits its instance types.

@@ -37,6 +37,28 @@ fn the_free_plan_is_checked_before_anything_is_created() -> Result<()> {
 }
 
 #[test]
+fn the_key_pair_is_checked_before_anything_is_created() -> Result<()> {
+    const ACTION: &str = "ec2:DescribeKeyPairs";
+    let account = Account::start_new("provision-key-pair", Machines::Idle)?;
+    account.init()?;
+    account.cloud.call("ec2:CreateKeyPair", &[("KeyName", "operators")])?;
+
+    account.edit_file(|file| file["key_pair"] = json!("operator"))?;
+    assert_error(&account.run(UP)?, 78, &["KeyPairNotFound", "use one that exists: operators"]);
+    assert_eq!(changes(&account), []);
+
+    account.cloud.configure(|conditions| conditions.operator.denied_action = Some(ACTION.into()));
+    let unchecked = account.succeed(&["plan"])?;
+    assert!(unchecked.stdout.contains(&format!("{ACTION} was denied")), "{unchecked}");
+    account.cloud.configure(|conditions| conditions.operator.denied_action = None);
+
+    account.edit_file(|file| file["key_pair"] = json!("operators"))?;
+    let plan = account.succeed(&["plan"])?;
+    assert!(!plan.stdout.contains("key_pair: "), "{plan}");
+    finish(account)
+}
+
+#[test]
 fn a_refused_service_names_the_edit_that_avoids_it() -> Result<()> {
     let account = Account::start_new("provision-unverified", Machines::Idle)?;
     account.init()?;
