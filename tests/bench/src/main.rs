@@ -75,8 +75,8 @@ struct Arguments {
     /// Runs T18, T22 or T23 with little data and short windows, to test the benchmark itself.
     #[arg(long, conflicts_with = "record")]
     trial: bool,
-    /// Runs one case of T23, such as "an agent".
-    #[arg(long, conflicts_with = "record")]
+    /// Runs one case of T23, such as "an agent". --record keeps the other cases, which must be of the same build.
+    #[arg(long)]
     case: Option<String>,
 }
 
@@ -125,7 +125,7 @@ fn run(arguments: Arguments) -> Result<ExitCode> {
     for name in arguments.names {
         let mut run = Run::new(format!("{name:?}"), binaries.clone(), runs, arguments.simulator.clone())?;
         run.previous = arguments.previous.clone().map(|e2d| Binaries { e2d, ..binaries.clone() });
-        let record = run.execute(async |record| match name {
+        let mut record = run.execute(async |record| match name {
             Name::T1 => Box::pin(bootstrap::measure(&run, record)).await,
             Name::T2 => Box::pin(replace::measure(&run, record)).await,
             Name::T3 => Box::pin(failure_detection::measure(&run, record)).await,
@@ -152,7 +152,12 @@ fn run(arguments: Arguments) -> Result<ExitCode> {
         all_passed &= record.passed();
         if let Some(dir) = &arguments.record {
             fs_err::create_dir_all(dir)?;
-            record.write(&dir.join(format!("{}.json", record.name)))?;
+            let path = dir.join(format!("{}.json", record.name));
+            if let (Name::T23, Some(case)) = (name, &arguments.case) {
+                record.keep_other_cases(Record::read(&path)?, case)?;
+            }
+
+            record.write(&path)?;
             page::write(dir)?;
         }
     }

@@ -193,6 +193,38 @@ mod tests {
         assert!(!page.contains("Safety check failed"), "{page}");
     }
 
+    /// Returns a record with one missed goal for each case, and a failed check for each of `failed`.
+    fn record_of(cases: &[&str], failed: &[&str]) -> Record {
+        let mut record = Record {
+            series: cases.iter().map(|case| Series::new(&format!("{case}, drill"), "s")).collect(),
+            verdicts: cases.iter().map(|case| Verdict::at_most(&format!("{case}: fast"), None, 5.0, "s")).collect(),
+            red: failed.iter().map(|case| format!("{case}: a write failed")).collect(),
+            ..record()
+        };
+        record.judge_safety();
+        record
+    }
+
+    #[test]
+    fn a_case_replaces_only_its_own_results_and_failures() {
+        let mut rerun = record_of(&["agent"], &[]);
+
+        rerun.keep_other_cases(record_of(&["agent", "node"], &["agent", "node"]), "agent").unwrap();
+
+        let expected = record_of(&["node", "agent"], &["node"]);
+        assert_eq!(render(&[rerun]), render(&[expected]));
+    }
+
+    #[test]
+    fn the_cases_of_two_builds_are_not_mixed() {
+        let mut earlier = record_of(&["node"], &[]);
+        earlier.host.e2d = "e2d 1".into();
+
+        let error = record_of(&["agent"], &[]).keep_other_cases(earlier, "agent").unwrap_err();
+
+        assert!(error.to_string().contains("another build or machine (e2d 1;"), "{error}");
+    }
+
     #[test]
     fn each_section_names_its_machine() {
         let mut elsewhere = Record { name: "T2".into(), ..record() };

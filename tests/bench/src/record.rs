@@ -1,9 +1,12 @@
 //! A benchmark's samples, safety checks and verdicts, stored as one JSON file.
 
 use crate::host::Host;
-use anyhow::Result;
+use anyhow::{Result, ensure};
 use camino::Utf8Path;
 use serde::{Deserialize, Serialize};
+
+/// The goal of the verdict that a failed safety check adds.
+const SAFETY_GOAL: &str = "all safety checks pass";
 
 /// The results of one execution of a benchmark.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -148,6 +151,34 @@ impl Record {
     /// Returns whether every goal was met and every safety check passed.
     pub(crate) fn passed(&self) -> bool {
         self.red.is_empty() && self.verdicts.iter().all(|verdict| verdict.met)
+    }
+
+    /// Adds a verdict that lists the failed safety checks, if there are any.
+    pub(crate) fn judge_safety(&mut self) {
+        self.verdicts.retain(|verdict| verdict.goal != SAFETY_GOAL);
+        if !self.red.is_empty() {
+            self.verdicts.push(Verdict { goal: SAFETY_GOAL.into(), measured: self.red.join("; "), met: false });
+        }
+    }
+
+    /// Completes the results of one case with the others of an earlier record. Each result starts with its case's name.
+    pub(crate) fn keep_other_cases(&mut self, mut earlier: Self, case: &str) -> Result<()> {
+        let setup = |host: &Host| [&host.e2d, &host.etcd, &host.processor, &host.kernel].map(String::clone);
+        ensure!(
+            setup(&earlier.host) == setup(&self.host),
+            "the recorded cases are of another build or machine ({}); run all cases",
+            setup(&earlier.host).join("; ")
+        );
+
+        earlier.series.retain(|series| !series.name.starts_with(case));
+        earlier.verdicts.retain(|verdict| !verdict.goal.starts_with(case));
+        earlier.red.retain(|failure| !failure.starts_with(case));
+
+        self.series.splice(..0, earlier.series);
+        self.verdicts.splice(..0, earlier.verdicts);
+        self.red.splice(..0, earlier.red);
+        self.judge_safety();
+        Ok(())
     }
 
     pub(crate) fn read(path: &Utf8Path) -> Result<Self> {

@@ -3,7 +3,7 @@
 use crate::host::Host;
 use crate::interrupt;
 use crate::machines::{Binaries, MACHINES};
-use crate::record::{Record, Verdict};
+use crate::record::Record;
 use anyhow::Result;
 use e2d_testkit::Network;
 use std::time::{Duration, Instant};
@@ -71,13 +71,7 @@ impl Run {
             self.log(&format!("FAILED: {error:#}"));
             record.red.push(format!("{error:#}"));
         }
-        if !record.red.is_empty() {
-            record.verdicts.push(Verdict {
-                goal: "all safety checks pass".into(),
-                measured: record.red.join("; "),
-                met: false,
-            });
-        }
+        record.judge_safety();
         record.at = jiff::Timestamp::now();
         Ok(record)
     }

@@ -63,7 +63,7 @@ pub(crate) async fn measure(run: &Run, record: &mut Record, is_trial: bool, only
     let cases: Vec<Case> = CASES.into_iter().filter(|case| only.is_none_or(|name| name == case.name)).collect();
     ensure!(!cases.is_empty(), "the cases are {:?}", CASES.map(|case| case.name));
     for case in cases {
-        Box::pin(measure_case(run, record, case, megabytes)).await?;
+        Box::pin(measure_case(run, record, case, megabytes)).await.context(case.name)?;
     }
     Ok(())
 }
@@ -116,11 +116,17 @@ async fn measure_case(run: &Run, record: &mut Record, case: Case, megabytes: u64
 async fn fill(cluster: &mut Supervised<'_>, case: Case, megabytes: u64) -> Result<()> {
     if case.has_agents {
         cluster.start_plain_etcd()?;
+    } else {
+        cluster.start_all()?;
     }
-    cluster.start_all()?;
 
     let leader = cluster.wait_healthy(&cluster.members()).await?.leader;
     Data::write(&cluster.machines.address(leader), megabytes).await?;
+
+    // The load fills the agent's machine with etcd's raft log, and a watch that falls behind would then stall etcd.
+    if case.has_agents {
+        cluster.start_all()?;
+    }
 
     let healthy = cluster.wait_healthy(&cluster.members()).await?;
     cluster.wait_backed_up(healthy.revision).await?;
