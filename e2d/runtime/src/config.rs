@@ -315,6 +315,8 @@ pub struct Schedule {
     pub(crate) delta_interval: Duration,
     /// The size of buffered changes that triggers a delta before `delta_interval` ends, 4 KiB to 64 MiB.
     pub(crate) delta_bytes: usize,
+    /// How far the deltas may fall behind before a snapshot replaces them; `None` means no limit.
+    pub(crate) backlog_limit_bytes: Option<NonZeroU64>,
     /// Whether the bucket's lifecycle rules are managed or only checked; `None` if they are not even read.
     pub lifecycle: Option<RuleMode>,
 }

@@ -7,6 +7,7 @@
 pub(crate) mod allocator;
 pub(crate) mod audit;
 pub(crate) mod auth_recorder;
+mod backlog;
 pub(crate) mod branch;
 pub(crate) mod bucket_rules;
 pub(crate) mod delta_writer;
@@ -105,7 +106,7 @@ impl Engine {
     ) -> Arc<Self> {
         Arc::new(Self {
             auditor: Arc::new(Auditor::new(store.clone(), keys.clone())),
-            checksums: LiveChecksums::default(),
+            checksums: LiveChecksums::new(snapshots.backlog_limit_bytes),
             scratch_dir: crate::node::disk::scratch::of_daemon(&site, &state_dir),
             store,
             keys,

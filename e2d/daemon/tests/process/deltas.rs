@@ -347,6 +347,44 @@ async fn compaction_breaks_the_delta_chain_and_a_new_one_starts() -> Result<()> 
     cluster.finish(&base_log_gate().allow(message, "history was compacted before it was backed up"))
 }
 
+/// T24: after an outage of the store, a node catches up on a small backlog, and replaces a large one with a snapshot.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_backlog_over_the_limit_is_replaced_by_a_snapshot() -> Result<()> {
+    let mut cluster = Cluster::new("backlog", EtcdVersion::V3_6, 1)?;
+    let proxy = cluster.use_s3_store()?;
+    cluster.serve_with(&["--delta-backlog-limit", "2MiB", "--delta-size", "16KiB"])?;
+    cluster.wait_first_snapshot(0)?;
+    let mut client = Client::connect([format!("http://{}:2379", cluster.address(0))], None).await?;
+
+    let mut back_up_after_an_outage = async |values: usize| -> Result<serde_json::Value> {
+        proxy.set_handler(|request| {
+            let is_delta = request.method() == "PUT" && request.uri().path().contains("/segments/");
+            if is_delta { ProxyAction::Reject(503) } else { ProxyAction::Pass }
+        });
+        for _ in 0..values {
+            client.put("k", vec![b'v'; 1 << 16], None).await?;
+        }
+        // An outage lasts longer than the interval of the writer's checks.
+        tokio::time::sleep(Duration::from_secs(1)).await;
+        proxy.set_handler(|_| ProxyAction::Pass);
+
+        let revision = client.put("last", "", None).await?.header().context("no header")?.revision();
+        cluster.wait_status(0, "the backups to catch up", |status| status["store"]["reaches_revision"] == revision)
+    };
+
+    let after_small = back_up_after_an_outage(8).await?;
+    let after_large = back_up_after_an_outage(64).await?;
+    client.put("k", "after the gap", None).await?;
+    let revision = keyspace(&mut client, 0).await?.0;
+    cluster.wait_status(0, "deltas to resume", |status| status["store"]["reaches_revision"] == revision)?;
+
+    ensure!(after_small["store"]["newest_revision"] == 1, "a small backlog caused a snapshot: {after_small:#}");
+    ensure!(after_large["store"]["newest_revision"] == revision - 1, "no snapshot replaced the backlog");
+    ensure!(cluster.log(0)?.contains("could stall etcd"), "the gap was not explained");
+    cluster.wait_health(0, "healthy")?;
+    cluster.finish(&base_log_gate().allow("DeltaChainBroken", "the backlog exceeds the limit"))
+}
+
 /// S14
 #[test]
 fn prune_uses_the_policy_that_the_daemon_got_as_a_flag() -> Result<()> {

@@ -58,6 +58,12 @@ pub(super) async fn compare_last_backup(
 ) -> Result<Finding, ProofError> {
     let revision = last.revision.unwrap_or_default().max(base.revision());
     let compare = async {
+        // The comparison goes on to watch etcd from that revision.
+        connection.begin_tracking(&engine.checksums).await;
+        let snapshot = async { Some(base.clone()) };
+        let measured = Box::pin(engine.checksums.backlog.measure_since(connection.client(), revision, snapshot)).await;
+        measured.map_err(|error| Stop::Undecided(SourceError::from(error).into()))?;
+
         if let Some(checksum) = last.checksum.filter(|_| last.revision == Some(revision)) {
             return judge(engine, connection, Checkpoint { revision, checksum }).await;
         }

@@ -15,7 +15,11 @@ use e2d_aws::{AwsOptions, Sse};
 use e2d_backup::store::RuleMode;
 use e2d_core::protocol::retention::Rules;
 use std::net::IpAddr;
+use std::num::NonZeroU64;
 use std::time::Duration;
+
+/// The default of `delta-backlog-limit`, which is the only value that these types can express.
+const BACKLOG_LIMIT_BYTES: Option<NonZeroU64> = NonZeroU64::new(128 << 20);
 
 /// The validated configuration of `e2d run`.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -125,7 +129,12 @@ impl DraftConfig {
         let RunConfig { site, label, cluster, network, health, etcd, snapshots, log } =
             self.with_host(default_route)?;
 
-        let Schedule { interval, drill_interval, delta_interval, delta_bytes, lifecycle } = snapshots;
+        let Schedule { interval, drill_interval, delta_interval, delta_bytes, backlog_limit_bytes, lifecycle } =
+            snapshots;
+        if backlog_limit_bytes != BACKLOG_LIMIT_BYTES {
+            let limit = backlog_limit_bytes.map_or(0, NonZeroU64::get);
+            return Err(inexpressible(&keys::DELTA_BACKLOG_LIMIT.decl, &limit.to_string()));
+        }
         let lifecycle = lifecycle.ok_or_else(|| inexpressible(&keys::SNAPSHOT_LIFECYCLE.decl, "off"))?;
         let snapshots = Snapshots { interval, drill_interval, delta_interval, delta_bytes, lifecycle };
 
@@ -138,7 +147,14 @@ impl Config {
         let Self { site, label, cluster, network, health, etcd, snapshots, log } = self;
 
         let Snapshots { interval, drill_interval, delta_interval, delta_bytes, lifecycle } = snapshots;
-        let snapshots = Schedule { interval, drill_interval, delta_interval, delta_bytes, lifecycle: Some(lifecycle) };
+        let snapshots = Schedule {
+            interval,
+            drill_interval,
+            delta_interval,
+            delta_bytes,
+            backlog_limit_bytes: BACKLOG_LIMIT_BYTES,
+            lifecycle: Some(lifecycle),
+        };
 
         let site = SiteConfig {
             data_dir: site.data_dir,
@@ -219,6 +235,7 @@ mod tests {
             ("snapshot-lifecycle", "off"),
             ("snapshot-upload-limit", "1MB"),
             ("scratch-dir", "/mnt"),
+            ("delta-backlog-limit", "0"),
         ];
         for flag in later {
             let store = [("snapshot-url", "s3://bucket/")].into_iter().filter(|(name, _)| *name != flag.0);

@@ -3,9 +3,10 @@
 //! Watch events are batched for `delta-interval` or up to `delta-size`, and uploaded as one delta, with the checksum of
 //! etcd's keys at each revision. While uploads fail the watch is not read, so etcd's history is the buffer.
 //!
-//! The chain breaks if a compaction overtakes the writer, or if the store loses the deltas' data key. The writer then
-//! starts a new chain at the current revision, and the plan takes a snapshot as its base. If etcd's history differs from
-//! the stored deltas, the plan begins a new branch, or an agent's next epoch.
+//! The chain breaks if the writer is more than `delta-backlog-limit` behind, if a compaction overtakes it, or if the
+//! store loses the deltas' data key. The writer then starts a new chain at the current revision, and the plan takes a
+//! snapshot as its base. If etcd's history differs from the stored deltas, the plan begins a new branch, or an agent's
+//! next epoch.
 //!
 //! Limitation: etcd before 3.4.34 and 3.5.16 can omit a delete from a watch that starts at the compacted revision, so a
 //! writer exactly one revision behind a compaction could miss it. This was observed with plain etcd, never in a delta.
@@ -138,7 +139,17 @@ pub(crate) async fn run(
         }
         let may_be_transient = unreadable_since.is_some_and(|since| since.elapsed() < UNREADABLE_GRACE);
 
-        let is_gap = matches!(end, SessionEnd::Broken(..));
+        // During a burst of writes, a new chain would fall behind too, and its snapshot would be outdated at once.
+        if let SessionEnd::FellBehind(_, why) = &end {
+            let _ = events.send(DeltaProgress::Paused(why.clone()).into()).await;
+            tokio::select! {
+                () = Box::pin(wait_for_burst_to_end(&engine, &*etcd)) => {}
+                () = engine.stopping.cancelled() => {}
+                () = cancelled(&mut wanted, recording) => {}
+            }
+        }
+
+        let is_gap = matches!(end, SessionEnd::Broken(..) | SessionEnd::FellBehind(..));
         let progress = match end {
             SessionEnd::Cancelled if wanted.has_changed().is_err() => return,
             SessionEnd::Cancelled => continue,
@@ -147,7 +158,9 @@ pub(crate) async fn run(
                 DeltaProgress::Contradicted(revision)
             }
             SessionEnd::Unreadable(after, why) if may_be_transient => DeltaProgress::Stalled(after, why),
-            SessionEnd::Broken(after, why) | SessionEnd::Unreadable(after, why) => match etcd.applied().await {
+            SessionEnd::Broken(after, why)
+            | SessionEnd::FellBehind(after, why)
+            | SessionEnd::Unreadable(after, why) => match etcd.applied().await {
                 Ok(current_revision) => {
                     tracing::warn!(
                         %after,
@@ -187,6 +200,12 @@ async fn await_recording(engine: &Engine, wanted: &mut RecordingReceiver) -> boo
             Ok(changed) => return changed.is_ok(),
             Err(_) => engine.checksums.release_index(),
         }
+    }
+}
+
+async fn wait_for_burst_to_end(engine: &Engine, etcd: &impl Etcd) {
+    if let Ok(client) = etcd.client().await {
+        engine.checksums.backlog.wait_for_burst_to_end(&client).await;
     }
 }
 

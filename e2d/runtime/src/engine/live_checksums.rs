@@ -3,6 +3,7 @@
 pub(crate) mod scan;
 
 use super::allocator;
+use super::backlog::Backlog;
 use e2d_backup::checksum::{Checksum, KeyIndex};
 use e2d_backup::database::{DatabaseError, Position, Record};
 use e2d_core::base::id::Revision;
@@ -10,8 +11,9 @@ use e2d_core::observe::Proof;
 use e2d_etcd::client::{CallError, Change, Client};
 use etcd_client::GetOptions;
 use std::collections::VecDeque;
+use std::num::NonZeroU64;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use tokio::sync::OwnedMutexGuard;
 use tokio_util::task::AbortOnDropHandle;
 use twox_hash::XxHash3_64;
@@ -31,6 +33,7 @@ pub(crate) struct LiveChecksums {
     known: Arc<Mutex<Known>>,
     /// Applies etcd's changes while no delta writer does.
     tracker: Mutex<Option<AbortOnDropHandle<()>>>,
+    pub(crate) backlog: Arc<Backlog>,
 }
 
 #[derive(Default)]
@@ -79,10 +82,15 @@ impl Known {
 }
 
 impl LiveChecksums {
+    pub(super) fn new(backlog_limit_bytes: Option<NonZeroU64>) -> Self {
+        Self { backlog: Arc::new(Backlog::new(backlog_limit_bytes)), ..Self::default() }
+    }
+
     /// Waits for exclusive access to the index.
     pub(crate) async fn follow(&self) -> Follower {
         drop(lock(&self.tracker).take());
-        Follower { index: self.index.clone().lock_owned().await, known: self.known.clone() }
+        let index = self.index.clone().lock_owned().await;
+        Follower { index, known: self.known.clone(), backlog: self.backlog.clone() }
     }
 
     /// Applies etcd's changes in the background, until the index is needed again or the watch fails.
@@ -121,12 +129,14 @@ impl LiveChecksums {
 pub(crate) struct Follower {
     index: OwnedMutexGuard<Option<KeyIndex>>,
     known: Arc<Mutex<Known>>,
+    backlog: Arc<Backlog>,
 }
 
 impl Follower {
     pub(crate) fn clear(&mut self) {
         *self.index = None;
         *lock(&self.known) = Known::default();
+        self.backlog.clear();
     }
 
     /// Returns the checksum at a revision that etcd has reached. [`Self::apply`] can then continue from there.
@@ -149,7 +159,10 @@ impl Follower {
         *self.index = None;
         lock(&self.known).recent.clear();
 
+        let started = Instant::now();
         let index = Box::pin(scan::all_keys(client, revision)).await?;
+        self.backlog.on_scan(started.elapsed());
+
         let checksum = index.checksum();
         *self.index = Some(index);
 
@@ -195,7 +208,7 @@ impl Follower {
         let from = lock(&self.known).last;
 
         // Some releases omit a deletion at the first revision of a watch, if that is the compacted one.
-        let Ok(mut watch) = client.follow(from).await else { return };
+        let Ok(mut watch) = Box::pin(self.backlog.watch(client, from)).await else { return };
         while let Ok(Ok(changes)) = tokio::time::timeout(timeout, watch.next()).await {
             let Some(revision) = changes.first().map(|change| change.revision).filter(|at| *at > from) else {
                 continue;

@@ -22,6 +22,8 @@ pub(crate) enum DeltaProgress {
     /// The store has all changes up to this revision.
     Through(Revision),
     Uploaded(Upload),
+    /// The writer fell too far behind, for this reason, and waits for a burst of writes to end.
+    Paused(String),
     /// The chain broke, and a new one starts at this revision.
     Restarted(Revision),
     /// The branch's backups are not etcd's history at this revision.
@@ -71,6 +73,7 @@ pub(crate) fn on_delta(world: &mut World, stats: &mut Arc<Stats>, progress: Delt
         }
         // Tracks how much a restore would have to replay on top of the last snapshot.
         DeltaProgress::Uploaded(upload) => world.upkeep.replay_bytes += upload.replay_bytes,
+        DeltaProgress::Paused(why) => Arc::make_mut(stats).not_recorded = why,
         // The chain of deltas broke. The new one needs a snapshot at or after this revision.
         DeltaProgress::Restarted(at) => world.record_begins = Some(at),
         DeltaProgress::Contradicted(revision) => world.observe_proof(Proof::Fails(revision), false, world.now),

@@ -77,6 +77,7 @@ const WRONG: &[(&str, &[&str])] = &[
     ("drill-interval", &["1", "999ms", "366d"]),
     ("delta-interval", &["1", "99ms", "366d"]),
     ("delta-size", &["1G", "4095", "65MiB"]),
+    ("delta-backlog-limit", &["1G", "1023KiB", "-1"]),
     ("log-format", &["xml", "JSON"]),
     ("log-level", &["warning", "5"]),
     ("aws-access-key", &["hunter2 hunter2"]),

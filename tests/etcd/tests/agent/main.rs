@@ -1,6 +1,7 @@
 //! End-to-end tests of `e2d agent` beside plain etcd members, with one network namespace per machine.
 
 mod auth;
+mod backlog;
 mod backups;
 mod connection;
 mod continuity;

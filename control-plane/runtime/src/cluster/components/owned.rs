@@ -103,7 +103,8 @@ pub(super) const E2D_SETTINGS: Table = &[
 ];
 
 /// The e2d settings that a cluster file may change. They are listed because e2d only warns about an unknown variable.
-pub(super) const TUNABLE_E2D_SETTINGS: [&str; 25] = [
+pub(super) const TUNABLE_E2D_SETTINGS: [&str; 26] = [
+    "delta-backlog-limit",
     "delta-interval",
     "delta-size",
     "drill-interval",

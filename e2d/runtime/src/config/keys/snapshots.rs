@@ -81,6 +81,10 @@ fn delta_size(text: &str) -> Result<u64, ValueError> {
     bytes::within((4 << 10)..=(64 << 20), text)
 }
 
+fn backlog_limit(text: &str) -> Result<u64, ValueError> {
+    if text == "0" { Ok(0) } else { bytes::within((1 << 20)..=u64::MAX, text) }
+}
+
 fn age(text: &str) -> Result<Duration, ValueError> {
     duration::at_least(Duration::ZERO, text)
 }
@@ -288,4 +292,13 @@ table! {
         .default("1MiB")
         .allowed("a size from 4KiB to 64MiB", "1MiB")
         .parse_with(delta_size);
+
+    DELTA_BACKLOG_LIMIT: u64 = Decl::new(Section::Snapshots, "delta-backlog-limit", "SIZE", "Size of changes that the deltas may fall behind, before a snapshot replaces them")
+        .default("128MiB")
+        .detail(
+            "Catching up makes etcd read all those changes at once, while its writes wait. Beyond this limit e2d takes \
+             a snapshot instead, and the revisions that it skips cannot be restored individually. `0` means no limit.",
+        )
+        .allowed("0, or a size from 1MiB", "1GiB")
+        .parse_with(backlog_limit);
 }

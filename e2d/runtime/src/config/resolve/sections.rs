@@ -280,6 +280,7 @@ impl Reader<'_> {
         let drill_interval = self.one(&keys::DRILL_INTERVAL);
         let delta_interval = self.one(&keys::DELTA_INTERVAL);
         let delta_size = self.one(&keys::DELTA_SIZE);
+        let backlog_limit = self.one(&keys::DELTA_BACKLOG_LIMIT);
         let lifecycle = self.one(&keys::LIFECYCLE_MODE);
         let delta_bytes = usize::try_from(delta_size?.0).unwrap_or(usize::MAX);
         Ok(Schedule {
@@ -287,6 +288,7 @@ impl Reader<'_> {
             drill_interval: drill_interval?.0,
             delta_interval: delta_interval?.0,
             delta_bytes,
+            backlog_limit_bytes: NonZeroU64::new(backlog_limit?.0),
             lifecycle: lifecycle?.0,
         })
     }

@@ -2,11 +2,13 @@
 
 use super::start::{Start, check_start, find_start};
 use super::{RETRY_DELAY, Recording, RecordingReceiver};
+use crate::engine::backlog::{Watch, WatchError};
 use crate::engine::branch::stream_of;
 use crate::engine::live_checksums::{Follower, records};
 use crate::engine::progress::DeltaProgress;
 use crate::engine::{Engine, Etcd, STOPPING_INTERVAL};
 use e2d_agent::{Checkpoint, Upload};
+use e2d_backup::catalogue;
 use e2d_backup::checksum::Checksum;
 use e2d_backup::database::{Lease, Record};
 use e2d_backup::delta::{CheckedDelta, Delta, EncodedDelta, RevisionDigest, WriteError, Writer};
@@ -15,7 +17,8 @@ use e2d_backup::restorable::Auditor;
 use e2d_backup::store::{Disposition, StoreError};
 use e2d_core::base::id::{Digest, Revision};
 use e2d_core::state::branches::BranchId;
-use e2d_etcd::client::{Change, Changes, Client, Kind};
+use e2d_core::state::local_state::Membership;
+use e2d_etcd::client::{Change, Client, Kind};
 use e2d_support::error::chain;
 use jiff::Timestamp;
 use std::collections::HashSet;
@@ -46,6 +49,8 @@ pub(super) enum SessionEnd {
     Unreadable(Revision, String),
     /// The chain cannot continue after this revision.
     Broken(Revision, String),
+    /// The changes after this revision exceed `delta-backlog-limit`.
+    FellBehind(Revision, String),
     /// etcd's history after this revision is not that of the stored deltas.
     Diverged(Revision, String),
     /// A request to etcd or the backup store failed.
@@ -58,8 +63,22 @@ impl SessionEnd {
     /// Returns whether the chain of deltas broke before it reached a revision.
     pub(super) fn breaks_before(&self, revision: Revision) -> bool {
         match self {
-            Self::Unreadable(after, _) | Self::Broken(after, _) | Self::Diverged(after, _) => *after < revision,
+            Self::Unreadable(after, _)
+            | Self::Broken(after, _)
+            | Self::FellBehind(after, _)
+            | Self::Diverged(after, _) => *after < revision,
             Self::Cancelled | Self::Failed(_) | Self::StoreFull(_) => false,
+        }
+    }
+
+    /// Classifies the error of a watch. The stored deltas end at `stored`.
+    fn of_watch(error: WatchError, stored: Revision) -> Self {
+        match error {
+            WatchError::TooFarBehind { .. } => Self::FellBehind(stored, error.to_string()),
+            WatchError::Etcd(error) if error.kind == Kind::Compacted => {
+                Self::Broken(stored, "later revisions were compacted".to_owned())
+            }
+            WatchError::Etcd(error) => error.into(),
         }
     }
 }
@@ -73,7 +92,7 @@ impl<E: Error> From<E> for SessionEnd {
 /// One uninterrupted watch and its uploads.
 pub(super) struct Session {
     client: Client,
-    changes: Changes,
+    changes: Watch,
     follower: Follower,
     writer: Writer,
     auditor: Arc<Auditor>,
@@ -135,9 +154,16 @@ impl Session {
         let client = etcd.client().await?;
         let is_overdue = E::IS_FOREIGN && client.status().await?.revision > end.revision;
         let mut follower = engine.checksums.follow().await;
-        let checksum = check_start(engine, &client, &mut follower, stream, end).await?;
 
-        let changes = client.follow(end.revision).await?;
+        let Membership { lineage, epoch, .. } = recording.place;
+        let newest_snapshot = async { catalogue::newest(&**store, keys, lineage, epoch).await.ok()?.0 };
+        let backlog = &engine.checksums.backlog;
+        Box::pin(backlog.measure_since(&client, end.revision, newest_snapshot)).await?;
+
+        let checksum = check_start(engine, &client, &mut follower, stream, end).await?;
+        let changes = backlog.watch(&client, end.revision).await;
+        let changes = changes.map_err(|error| SessionEnd::of_watch(error, end.revision))?;
+
         let nonce = BranchId::nonce(recording.branch, rand::random());
         let writer = Writer::new(store.clone(), keys, stream, nonce).await?;
         // Audits then detect if the store loses the key that encrypts this session's deltas.
@@ -202,10 +228,7 @@ impl Session {
                 () = upload_timer => self.upload(events, wanted).await,
                 revision = self.changes.next() => match revision {
                     Ok(revision) => self.add_revision(revision),
-                    Err(error) if error.kind == Kind::Compacted => {
-                        Err(SessionEnd::Broken(self.batch.follows, "later revisions were compacted".to_owned()))
-                    }
-                    Err(error) => Err(error.into()),
+                    Err(error) => Err(SessionEnd::of_watch(error, self.batch.follows)),
                 },
             };
 

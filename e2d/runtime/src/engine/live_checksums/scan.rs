@@ -23,7 +23,7 @@ const DIGEST_PAGE_TIMEOUT: Duration = Duration::from_mins(5);
 
 pub(super) async fn all_keys(client: &Client, revision: Revision) -> Result<KeyIndex, CallError> {
     let mut index = KeyIndex::default();
-    for_each_key(client, revision, |key, record| index.put(key, record)).await?;
+    for_each_key(client, revision, |key, _, record| index.put(key, record)).await?;
     Ok(index)
 }
 
@@ -32,7 +32,7 @@ pub(crate) async fn digest(client: &Client, revision: Revision) -> Result<Digest
     let client = client.with_timeout(DIGEST_PAGE_TIMEOUT);
     let mut digest = Digest::of(&[]);
 
-    let add = |_: &[u8], record: &[u8]| digest = Digest::of(&[digest.0, Digest::of(record).0].concat());
+    let add = |_: &[u8], _: Revision, record: &[u8]| digest = Digest::of(&[digest.0, Digest::of(record).0].concat());
     Box::pin(for_each_key(&client, revision, add)).await?;
     Ok(digest)
 }
@@ -42,11 +42,29 @@ pub(crate) async fn digest_beside_clients(client: &Client, revision: Revision) -
     Job::Proof.run(Some(client.clone()), digest(client, revision)).await
 }
 
-/// Passes each key and its encoded `mvccpb.KeyValue` to `visit`, in key order. The member must have applied `revision`.
+/// Returns the size of the keys at revision `through` that were written after revision `after`.
+pub(crate) async fn bytes_changed_between(
+    client: &Client,
+    after: Revision,
+    through: Revision,
+) -> Result<u64, CallError> {
+    let mut bytes = 0;
+    let add = |_: &[u8], modified: Revision, record: &[u8]| {
+        if modified > after {
+            bytes += record.len() as u64;
+        }
+    };
+
+    for_each_key(client, through, add).await?;
+    Ok(bytes)
+}
+
+/// Passes each key, the revision of its last change and its encoded `mvccpb.KeyValue` to `visit`, in key order. The
+/// member must have applied `revision`.
 async fn for_each_key(
     client: &Client,
     revision: Revision,
-    mut visit: impl FnMut(&[u8], &[u8]),
+    mut visit: impl FnMut(&[u8], Revision, &[u8]),
 ) -> Result<(), CallError> {
     let mut next = Some(Page::first());
     let mut record = Vec::new();
@@ -65,7 +83,7 @@ async fn for_each_key(
         for key_value in &response.0.kvs {
             record.clear();
             key_value.encode_raw(&mut record);
-            visit(&key_value.key, &record);
+            visit(&key_value.key, Revision(key_value.mod_revision), &record);
             bytes += record.len();
         }
 

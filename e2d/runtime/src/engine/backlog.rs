@@ -1,0 +1,181 @@
+//! Ends a watch that is so far behind that catching up would stall etcd's writes (T24).
+//!
+//! For each 1,000 revisions that etcd sends to a lagging watch, it reads the watch's whole backlog into memory, under a
+//! lock that writes need (`syncWatchers` in `watchable_store.go`). A client can neither limit nor slow that read.
+
+mod growth;
+
+use super::live_checksums::scan;
+use super::yielding::Job;
+use e2d_backup::catalogue::ListedSnapshot;
+use e2d_backup::snapshot::Outcome;
+use e2d_core::base::id::Revision;
+use e2d_etcd::client::{CallError, Change, Changes, Client};
+use growth::{Growth, MAX_REVISION_BYTES, Sample, revisions_between};
+use std::num::NonZeroU64;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+use tokio::time::{Instant, sleep, timeout};
+
+/// How often a busy watch checks its backlog.
+const CHECK_INTERVAL: Duration = Duration::from_millis(500);
+/// How long a check may delay the changes that the watch has already received.
+const CHECK_TIMEOUT: Duration = Duration::from_secs(1);
+/// Writes of more bytes a second than this are a burst, such as an import.
+const BURST_RATE: u64 = 4 << 20;
+/// How long the deltas wait for a burst to end.
+const MAX_BURST_WAIT: Duration = Duration::from_mins(1);
+
+#[derive(Debug, thiserror::Error)]
+pub(super) enum WatchError {
+    #[error(transparent)]
+    Etcd(#[from] CallError),
+    #[error("about {} MiB of changes are waiting, and reading them could stall etcd", .backlog_bytes.div_ceil(1 << 20))]
+    TooFarBehind { backlog_bytes: u64 },
+}
+
+/// Knows how much one etcd process has written after a revision. All watches of that process share it.
+#[derive(Debug, Default)]
+pub(crate) struct Backlog {
+    limit_bytes: Option<NonZeroU64>,
+    state: Mutex<State>,
+}
+
+#[derive(Debug, Default)]
+struct State {
+    growth: Growth,
+    /// How long the last read of all keys took.
+    scan_time: Duration,
+}
+
+impl Backlog {
+    pub(super) fn new(limit_bytes: Option<NonZeroU64>) -> Self {
+        Self { limit_bytes, state: Mutex::default() }
+    }
+
+    pub(super) fn clear(&self) {
+        *self.state() = State::default();
+    }
+
+    pub(super) fn on_scan(&self, scan_time: Duration) {
+        self.state().scan_time = scan_time;
+    }
+
+    /// Measures the changes after a revision from before this process knew etcd's size. `newest_snapshot` is awaited
+    /// only if they may exceed the limit.
+    pub(crate) async fn measure_since(
+        &self,
+        client: &Client,
+        after: Revision,
+        newest_snapshot: impl Future<Output = Option<ListedSnapshot>>,
+    ) -> Result<(), CallError> {
+        let is_known = self.state().growth.covers(after);
+        let Some(limit_bytes) = self.limit_bytes.filter(|_| !is_known).map(NonZeroU64::get) else { return Ok(()) };
+
+        let now = sample(client).await?;
+        let most_bytes = revisions_between(after, now.revision).saturating_mul(MAX_REVISION_BYTES).min(now.used_bytes);
+        let may_exceed_limit = most_bytes > limit_bytes && {
+            let snapshot_bytes = newest_snapshot.await.as_ref().map_or(0, used_bytes_of);
+            now.used_bytes.saturating_sub(snapshot_bytes) > limit_bytes
+        };
+
+        // The growth since the snapshot may be in the deltas already. Only the keys tell when they were written.
+        let mut bytes = 0;
+        if may_exceed_limit {
+            let changed = Box::pin(scan::bytes_changed_between(client, after, now.revision));
+            bytes = Job::Proof.run(Some(client.clone()), changed).await?;
+        }
+
+        self.state().growth.replace(after, now, bytes);
+        Ok(())
+    }
+
+    /// Watches all keys from a revision on, unless that is too far behind.
+    pub(super) async fn watch(self: &Arc<Self>, client: &Client, from: Revision) -> Result<Watch, WatchError> {
+        self.check(client, from).await?;
+
+        let changes = client.follow(from).await?;
+        Ok(Watch { backlog: self.clone(), client: client.clone(), changes, received: from, checked_at: Instant::now() })
+    }
+
+    /// Waits, for a limited time, until etcd takes writes at a rate that a new watch could follow.
+    pub(super) async fn wait_for_burst_to_end(&self, client: &Client) {
+        let deadline = Instant::now() + MAX_BURST_WAIT;
+        let mut previous = None;
+
+        while Instant::now() < deadline {
+            let Some(revision) = self.observe(client).await else { return };
+            let last_second_bytes = previous.replace(revision).map(|after| self.state().growth.bytes_after(after));
+            if last_second_bytes.is_some_and(|bytes| bytes <= BURST_RATE) {
+                return;
+            }
+            sleep(Duration::from_secs(1)).await;
+        }
+    }
+
+    async fn check(&self, client: &Client, received: Revision) -> Result<(), WatchError> {
+        let Some(limit_bytes) = self.limit_bytes else { return Ok(()) };
+
+        // If etcd does not answer, the earlier samples decide, and the watch reports its own error.
+        self.observe(client).await;
+
+        // Starting over takes a scan. Without an allowance for the writes meanwhile, a large database would never get on.
+        let state = self.state();
+        let allowance_bytes = state.scan_time.as_secs() * BURST_RATE;
+        let backlog_bytes = state.growth.bytes_after(received);
+        if backlog_bytes > limit_bytes.get().saturating_add(allowance_bytes) {
+            return Err(WatchError::TooFarBehind { backlog_bytes });
+        }
+        Ok(())
+    }
+
+    /// Samples the size of the database, and returns its revision.
+    async fn observe(&self, client: &Client) -> Option<Revision> {
+        let sample = timeout(CHECK_TIMEOUT, sample(client)).await.ok()?.ok()?;
+        self.state().growth.observe(sample);
+        Some(sample.revision)
+    }
+
+    fn state(&self) -> MutexGuard<'_, State> {
+        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// A watch of all keys that fails once it is too far behind. Drop it then, so that etcd stops reading its backlog.
+pub(super) struct Watch {
+    backlog: Arc<Backlog>,
+    client: Client,
+    changes: Changes,
+    received: Revision,
+    checked_at: Instant,
+}
+
+impl Watch {
+    /// Waits for the next revision and returns its changes. Cancel-safe.
+    pub(super) async fn next(&mut self) -> Result<Vec<Change>, WatchError> {
+        // After a pause, the check has to come first: etcd reads the backlog as soon as the stream has room again.
+        if self.checked_at.elapsed() >= CHECK_INTERVAL {
+            Box::pin(self.backlog.check(&self.client, self.received)).await?;
+            self.checked_at = Instant::now();
+        }
+
+        let changes = self.changes.next().await?;
+        if let Some(change) = changes.first() {
+            self.received = self.received.max(change.revision);
+        }
+        Ok(changes)
+    }
+}
+
+async fn sample(client: &Client) -> Result<Sample, CallError> {
+    let status = client.status().await?;
+    Ok(Sample { revision: status.revision, used_bytes: status.used_bytes })
+}
+
+/// An unverified snapshot has only its file size, which includes the free pages.
+fn used_bytes_of(snapshot: &ListedSnapshot) -> u64 {
+    match snapshot.verified.as_ref().map(|check| &check.outcome) {
+        Some(Outcome::Sound(database)) => database.in_use_bytes,
+        Some(Outcome::Damaged { .. }) | None => snapshot.archive.manifest.plain.size_bytes,
+    }
+}
