@@ -105,6 +105,7 @@ enum Name {
     T21,
     T22,
     T23,
+    T24,
 }
 
 fn main() -> ExitCode {
@@ -147,6 +148,7 @@ fn run(arguments: Arguments) -> Result<ExitCode> {
             Name::T21 => Box::pin(proofs::measure(&run, record)).await,
             Name::T22 => Box::pin(old_versions::measure(&run, record, arguments.trial)).await,
             Name::T23 => Box::pin(yielding::measure(&run, record, arguments.trial, arguments.case.as_deref())).await,
+            Name::T24 => Box::pin(yielding::import::measure(&run, record)).await,
         })?;
         print_results(&record);
         all_passed &= record.passed();

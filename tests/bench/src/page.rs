@@ -19,7 +19,7 @@ script with no delay between steps. With fewer than 20 runs, p95 is the worst ru
 ";
 
 /// Each benchmark's goal number, its name in `cargo xtask bench`, and its heading.
-const BENCHMARKS: [(&str, &str, &str); 21] = [
+const BENCHMARKS: [(&str, &str, &str); 22] = [
     ("T1", "bootstrap", "Bootstrap"),
     ("T2", "replace", "Member replacement"),
     ("T3", "failure-detection", "Failure detection"),
@@ -41,6 +41,7 @@ const BENCHMARKS: [(&str, &str, &str); 21] = [
     ("T21", "proofs", "Proved backups"),
     ("T22", "old-versions", "Old versions"),
     ("T23", "yielding", "Backups on a slow disk"),
+    ("T24", "import", "A bulk import beside an agent"),
 ];
 
 /// Suffixes of the series that only the raw samples show. The page gives a restore's time to the first write.

@@ -1,6 +1,7 @@
 //! T23: what a snapshot and a restore drill cost etcd's clients, on the disk and with the memory of a default controller.
 
 mod hardware;
+pub(crate) mod import;
 mod load;
 
 use crate::data::{self, Data};
@@ -123,7 +124,7 @@ async fn fill(cluster: &mut Supervised<'_>, case: Case, megabytes: u64) -> Resul
     let leader = cluster.wait_healthy(&cluster.members()).await?.leader;
     Data::write(&cluster.machines.address(leader), megabytes).await?;
 
-    // The load fills the agent's machine with etcd's raft log, and a watch that falls behind would then stall etcd.
+    // T24 measures an agent beside the load.
     if case.has_agents {
         cluster.start_all()?;
     }

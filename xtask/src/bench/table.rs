@@ -103,6 +103,10 @@ pub(super) const BENCHMARKS: &[Benchmark] = &[
         parts: &[Iproute2, Nftables, Etcd36, Part::Nbdkit],
         ..goal("yielding", "T23", "what a snapshot and a drill cost etcd's clients on a disk like gp3")
     },
+    Benchmark {
+        parts: &[Iproute2, Nftables, Etcd36, Part::Nbdkit],
+        ..goal("import", "T24", "what an agent costs etcd's clients during a bulk import, with little memory")
+    },
     example("backup-throughput", "e2d-backup", "throughput", "writing and reading a snapshot, without etcd"),
     example("backup-polling", "e2d-backup", "polling", "polling a backup store, with and without the cache"),
     example("gossip-detection", "e2d-gossip", "detection", "failure detection in virtual time"),
