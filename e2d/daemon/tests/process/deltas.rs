@@ -403,6 +403,31 @@ fn prune_uses_the_policy_that_the_daemon_got_as_a_flag() -> Result<()> {
 mod slow {
     use super::*;
 
+    /// S26
+    #[tokio::test(flavor = "multi_thread")]
+    async fn a_stop_takes_a_snapshot_if_the_last_deltas_would_take_too_long() -> Result<()> {
+        let mut cluster = Cluster::new("long-flush", EtcdVersion::V3_6, 1)?;
+        let proxy = cluster.use_s3_store()?;
+        cluster.serve_with(&["--delta-size", "4KiB"])?;
+        cluster.wait_first_snapshot(0)?;
+        let mut client = Client::connect([format!("http://{}:2379", cluster.address(0))], None).await?;
+
+        // Each write needs its own delta, so all of them would take 100 s.
+        proxy.set_handler(|request| {
+            let is_delta = request.method() == "PUT" && request.uri().path().contains("/segments/");
+            if is_delta { ProxyAction::Delay(Duration::from_secs(1)) } else { ProxyAction::Pass }
+        });
+        for n in 0..100 {
+            client.put(format!("/{n}"), vec![b'v'; 8 << 10], None).await?;
+        }
+        drop(client);
+        ensure!(cluster.stop(0)?.success());
+
+        let keys = cluster.sh(0, "e2d keys list")?;
+        ensure!(keys.contains("/99"), "the last write is not in the backups:\n{keys}");
+        cluster.finish(&base_log_gate().allow("FinalDeltaFailed", "the deltas are too slow"))
+    }
+
     /// S14: expired snapshots and their deltas are pruned automatically, but the newest three snapshots are kept at any
     /// age.
     #[test]

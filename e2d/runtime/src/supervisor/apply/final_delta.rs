@@ -44,6 +44,8 @@ pub(super) enum FinalDelta {
     Done,
     /// The local history differs from the stored deltas.
     Diverged,
+    /// The store responded, but there were too many changes to upload in time.
+    Incomplete,
     /// The store did not respond.
     Unreachable,
 }
@@ -106,6 +108,7 @@ impl Executor {
 
         match outcome {
             Err(FlushError::Transient(_) | FlushError::Timeout) => FinalDelta::Unreachable,
+            Err(FlushError::Incomplete(_)) => FinalDelta::Incomplete,
             Err(FlushError::Diverged(_)) => FinalDelta::Diverged,
             _ => FinalDelta::Done,
         }
@@ -130,10 +133,12 @@ impl Flush {
         let deadline = Instant::now() + UPLOAD_TIMEOUT;
         let mut last = FlushError::Timeout;
         loop {
-            match tokio::time::timeout_at(deadline, self.attempt()).await {
+            let mut uploaded = None;
+            let attempt = tokio::time::timeout_at(deadline, self.attempt(&mut uploaded)).await;
+            match attempt {
                 Ok(Err(error @ FlushError::Transient(_))) if Instant::now() + RETRY_DELAY < deadline => last = error,
                 Ok(outcome) => return outcome,
-                Err(_) => return Err(last),
+                Err(_) => return Err(uploaded.map_or(last, FlushError::Incomplete)),
             }
             tracing::debug!(error = chain(&last), "retrying the final flush");
             tokio::time::sleep(RETRY_DELAY).await;
@@ -141,7 +146,9 @@ impl Flush {
     }
 
     /// Uploads the revisions after the last delta in the store. It finds that delta first, so it is safe to repeat.
-    async fn attempt(&self) -> Result<Option<Revision>, FlushError> {
+    ///
+    /// Keeps the last revision that it has stored in `uploaded`, for a caller that cancels it.
+    async fn attempt(&self, uploaded: &mut Option<Revision>) -> Result<Option<Revision>, FlushError> {
         // A node with nothing to flush must not wait for a store that is down.
         if matches!(self.read_delta(self.from).await, Ok(None)) {
             return Ok(None);
@@ -164,15 +171,16 @@ impl Flush {
             Writer::new(self.store.clone(), &self.keys, self.stream, BranchId::nonce(self.branch, rand::random()))
                 .await
                 .map_err(classify(KeyError::disposition))?;
-        let (mut through, mut next) = (reached, Some(first));
+        let mut next = Some(first);
         while let Some(delta) = next {
             let delta = CheckedDelta::applied_to(&mut index, delta)?;
             let packed =
                 writer.pack_checked(delta, jiff::Timestamp::now()).await.map_err(classify(WriteError::disposition))?;
-            through = writer.put(&packed).await.map_err(classify(WriteError::disposition))?.last;
+            let through = writer.put(&packed).await.map_err(classify(WriteError::disposition))?.last;
+            *uploaded = Some(through);
             next = self.read_delta(through).await?;
         }
-        Ok(Some(through))
+        Ok(*uploaded)
     }
 
     async fn index_at(&self, revision: Revision) -> Result<KeyIndex, FlushError> {
@@ -206,6 +214,8 @@ enum FlushError {
     Transient(Box<dyn Error + Send + Sync>),
     #[error("the final flush timed out after {} s", UPLOAD_TIMEOUT.as_secs())]
     Timeout,
+    #[error("the deltas reached only revision {0} within {seconds} s", seconds = UPLOAD_TIMEOUT.as_secs())]
+    Incomplete(Revision),
 }
 
 /// Classifies a failure of the backup store or of KMS.

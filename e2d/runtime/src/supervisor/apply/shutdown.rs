@@ -124,7 +124,7 @@ impl Executor {
             if final_delta == FinalDelta::Done {
                 liveness::record_shutdown(&self.context, world, local_revision, None).await;
             }
-            return Some(final_delta != FinalDelta::Unreachable);
+            return Some(!matches!(final_delta, FinalDelta::Unreachable | FinalDelta::Incomplete));
         };
 
         // Check the store even if all writes were backed up earlier, because it may have lost objects since.
