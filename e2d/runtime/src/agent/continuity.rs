@@ -19,7 +19,7 @@ use e2d_backup::restorable::LastBackup;
 use e2d_backup::snapshot::{self, FetchError};
 use e2d_backup::store::Disposition;
 use e2d_core::base::id::Revision;
-use e2d_etcd::client::{Client, Kind};
+use e2d_etcd::client::{CallError, Client, Kind};
 use e2d_history::HistoryError;
 use e2d_support::error::chain;
 
@@ -58,21 +58,15 @@ pub(super) async fn compare_last_backup(
 ) -> Result<Finding, ProofError> {
     let revision = last.revision.unwrap_or_default().max(base.revision());
     let compare = async {
-        // The comparison goes on to watch etcd from that revision.
-        connection.begin_tracking(&engine.checksums).await;
-        let snapshot = async { Some(base.clone()) };
-        let measured = Box::pin(engine.checksums.backlog.measure_since(connection.client(), revision, snapshot)).await;
-        measured.map_err(|error| Stop::Undecided(SourceError::from(error).into()))?;
-
         if let Some(checksum) = last.checksum.filter(|_| last.revision == Some(revision)) {
-            return judge(engine, connection, Checkpoint { revision, checksum }).await;
+            return judge(engine, connection, Checkpoint { revision, checksum }, Some(base)).await;
         }
 
         // Skip the download if etcd lacks the revision. An unverified snapshot may be further than its manifest says.
         if base.verified.is_some() {
-            checksum_at(engine, connection, revision).await?;
+            checksum_at(engine, connection, revision, Some(base)).await?;
         }
-        judge(engine, connection, rebuild(engine, base, revision).await?).await
+        judge(engine, connection, rebuild(engine, base, revision).await?, Some(base)).await
     };
     Box::pin(compare).await.or_else(Stop::into_finding)
 }
@@ -83,7 +77,7 @@ pub(super) async fn compare_reported(
     connection: &Connection,
     reported: Checkpoint,
 ) -> Result<Finding, ProofError> {
-    let judged = Box::pin(judge(engine, connection, reported));
+    let judged = Box::pin(judge(engine, connection, reported, None));
     Job::Proof.run(Some(connection.client().clone()), judged).await.or_else(Stop::into_finding)
 }
 
@@ -91,13 +85,18 @@ pub(super) async fn compare_reported(
 pub(super) async fn track_from_now(engine: &Engine, connection: &Connection) {
     if let Ok(revision) = connection.revision().await {
         // The next comparison meets the same error, and reports it.
-        let scan = Box::pin(checksum_at(engine, connection, revision));
+        let scan = Box::pin(checksum_at(engine, connection, revision, None));
         let _ = Job::Proof.run(Some(connection.client().clone()), scan).await;
     }
 }
 
-async fn judge(engine: &Engine, connection: &Connection, backups: Checkpoint) -> Result<Finding, Stop> {
-    let own = checksum_at(engine, connection, backups.revision).await?;
+async fn judge(
+    engine: &Engine,
+    connection: &Connection,
+    backups: Checkpoint,
+    base: Option<&ListedSnapshot>,
+) -> Result<Finding, Stop> {
+    let own = checksum_at(engine, connection, backups.revision, base).await?;
     if own == backups.checksum {
         return Ok(Finding::Continues(backups));
     }
@@ -115,7 +114,14 @@ async fn judge(engine: &Engine, connection: &Connection, backups: Checkpoint) ->
 }
 
 /// Returns the connected member's checksum at a revision, and keeps it current from there on.
-async fn checksum_at(engine: &Engine, connection: &Connection, revision: Revision) -> Result<Checksum, Stop> {
+///
+/// `base` is the newest snapshot, if the revision is that of the last backup, which may be far behind.
+async fn checksum_at(
+    engine: &Engine,
+    connection: &Connection,
+    revision: Revision,
+    base: Option<&ListedSnapshot>,
+) -> Result<Checksum, Stop> {
     let undecided = |error: SourceError| Stop::Undecided(error.into());
 
     // The read is linearizable, so that a lagging member is not taken for a restored one.
@@ -126,6 +132,12 @@ async fn checksum_at(engine: &Engine, connection: &Connection, revision: Revisio
     connection.begin_tracking(&engine.checksums).await;
     let mut follower = engine.checksums.follow().await;
     let checksum = follower.start_at(connection.client(), revision).await;
+
+    if let Some(base) = base.filter(|_| checksum.is_ok()) {
+        let snapshot = async { Ok::<_, CallError>(Some(base.clone())) };
+        let measured = Box::pin(engine.checksums.backlog.measure_since(connection.client(), revision, snapshot)).await;
+        measured.map_err(|error| undecided(error.into()))?;
+    }
     engine.checksums.keep_current(follower, connection.client().clone());
 
     checksum.map_err(|error| match error.kind {

@@ -6,7 +6,6 @@
 mod growth;
 
 use super::live_checksums::scan;
-use super::yielding::Job;
 use e2d_backup::catalogue::ListedSnapshot;
 use e2d_backup::snapshot::Outcome;
 use e2d_core::base::id::Revision;
@@ -44,8 +43,9 @@ pub(crate) struct Backlog {
 #[derive(Debug, Default)]
 struct State {
     growth: Growth,
-    /// How long the last read of all keys took.
-    scan_time: Duration,
+    /// Raises the limit until a watch has caught up on the writes during the last read of all keys. Starting over takes
+    /// such a read, so a large and busy database would otherwise never get deltas.
+    allowance_bytes: u64,
 }
 
 impl Backlog {
@@ -58,32 +58,31 @@ impl Backlog {
     }
 
     pub(super) fn on_scan(&self, scan_time: Duration) {
-        self.state().scan_time = scan_time;
+        self.state().allowance_bytes = scan_time.as_secs() * BURST_RATE;
     }
 
     /// Measures the changes after a revision from before this process knew etcd's size. `newest_snapshot` is awaited
     /// only if they may exceed the limit.
-    pub(crate) async fn measure_since(
+    pub(crate) async fn measure_since<E: From<CallError>>(
         &self,
         client: &Client,
         after: Revision,
-        newest_snapshot: impl Future<Output = Option<ListedSnapshot>>,
-    ) -> Result<(), CallError> {
+        newest_snapshot: impl Future<Output = Result<Option<ListedSnapshot>, E>>,
+    ) -> Result<(), E> {
         let is_known = self.state().growth.covers(after);
         let Some(limit_bytes) = self.limit_bytes.filter(|_| !is_known).map(NonZeroU64::get) else { return Ok(()) };
 
         let now = sample(client).await?;
-        let most_bytes = revisions_between(after, now.revision).saturating_mul(MAX_REVISION_BYTES).min(now.used_bytes);
-        let may_exceed_limit = most_bytes > limit_bytes && {
-            let snapshot_bytes = newest_snapshot.await.as_ref().map_or(0, used_bytes_of);
-            now.used_bytes.saturating_sub(snapshot_bytes) > limit_bytes
-        };
+        let mut most_bytes =
+            revisions_between(after, now.revision).saturating_mul(MAX_REVISION_BYTES).min(now.used_bytes);
+        if most_bytes > limit_bytes {
+            most_bytes = most_growth(newest_snapshot.await?.as_ref(), after, now);
+        }
 
-        // The growth since the snapshot may be in the deltas already. Only the keys tell when they were written.
+        // That growth may be in the deltas already. Only the keys tell when they were written.
         let mut bytes = 0;
-        if may_exceed_limit {
-            let changed = Box::pin(scan::bytes_changed_between(client, after, now.revision));
-            bytes = Job::Proof.run(Some(client.clone()), changed).await?;
+        if most_bytes > limit_bytes {
+            bytes = Box::pin(scan::bytes_changed_between(client, after, now.revision)).await?;
         }
 
         self.state().growth.replace(after, now, bytes);
@@ -119,12 +118,15 @@ impl Backlog {
         // If etcd does not answer, the earlier samples decide, and the watch reports its own error.
         self.observe(client).await;
 
-        // Starting over takes a scan. Without an allowance for the writes meanwhile, a large database would never get on.
-        let state = self.state();
-        let allowance_bytes = state.scan_time.as_secs() * BURST_RATE;
+        let mut state = self.state();
         let backlog_bytes = state.growth.bytes_after(received);
-        if backlog_bytes > limit_bytes.get().saturating_add(allowance_bytes) {
+        if backlog_bytes > limit_bytes.get().saturating_add(state.allowance_bytes) {
             return Err(WatchError::TooFarBehind { backlog_bytes });
+        }
+
+        let has_caught_up = backlog_bytes < limit_bytes.get() / 2;
+        if has_caught_up {
+            state.allowance_bytes = 0;
         }
         Ok(())
     }
@@ -170,6 +172,16 @@ impl Watch {
 async fn sample(client: &Client) -> Result<Sample, CallError> {
     let status = client.status().await?;
     Ok(Sample { revision: status.revision, used_bytes: status.used_bytes })
+}
+
+/// Returns by how much the database may have grown since revision `after`.
+fn most_growth(newest_snapshot: Option<&ListedSnapshot>, after: Revision, now: Sample) -> u64 {
+    match newest_snapshot {
+        // The deltas start with the epoch's first snapshot, which has just begun.
+        None => 0,
+        Some(snapshot) if snapshot.revision() > after => now.used_bytes,
+        Some(snapshot) => now.used_bytes.saturating_sub(used_bytes_of(snapshot)),
+    }
 }
 
 /// An unverified snapshot has only its file size, which includes the free pages.

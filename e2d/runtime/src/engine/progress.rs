@@ -75,7 +75,11 @@ pub(crate) fn on_delta(world: &mut World, stats: &mut Arc<Stats>, progress: Delt
         DeltaProgress::Uploaded(upload) => world.upkeep.replay_bytes += upload.replay_bytes,
         DeltaProgress::Paused(why) => Arc::make_mut(stats).not_recorded = why,
         // The chain of deltas broke. The new one needs a snapshot at or after this revision.
-        DeltaProgress::Restarted(at) => world.record_begins = Some(at),
+        // The status reports that gap from now on.
+        DeltaProgress::Restarted(at) => {
+            world.record_begins = Some(at);
+            Arc::make_mut(stats).not_recorded.clear();
+        }
         DeltaProgress::Contradicted(revision) => world.observe_proof(Proof::Fails(revision), false, world.now),
         DeltaProgress::Stalled(through, why) => {
             start_measuring_lag(world, stats, through);

@@ -83,6 +83,28 @@ mod slow {
         cluster.finish(&LogGate::new().allow("DeltaChainBroken", "the import exceeds the limit"))
     }
 
+    /// A new writer would otherwise continue the last delta, which is from before the import.
+    #[test]
+    fn a_skipped_import_stays_skipped_after_a_restart() -> Result<()> {
+        let gate = LogGate::new().allow("DeltaChainBroken", "the import exceeds the limit");
+        let mut cluster = with_stopped_agent("agent_skipped")?;
+        write(&cluster, "import", VALUE_BYTES)?;
+        let imported = cluster.revision()?;
+        cluster.start_agent(1, &[LIMIT, "--drill-interval=0"])?;
+        cluster
+            .wait_for_status(1, "a snapshot of the import", |status| status["store"]["newest_revision"] == imported)?;
+        cluster.stop_agent(1)?;
+        let events_before = events_sent(&cluster)?;
+
+        cluster.start_agent(1, &[LIMIT, "--drill-interval=0"])?;
+        back_up_a_write(&cluster, "second")?;
+
+        let events = events_sent(&cluster)? - events_before;
+        ensure!(events < VALUES / 2, "etcd sent {events} events");
+        assert_equal_in_first_epoch(&cluster)?;
+        cluster.finish(&gate)
+    }
+
     #[test]
     fn without_a_limit_every_revision_of_an_import_is_restorable() -> Result<()> {
         let mut cluster = with_stopped_agent("agent_no_limit")?;

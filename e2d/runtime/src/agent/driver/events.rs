@@ -61,7 +61,10 @@ impl Driver {
                 }
                 session.auth_error = state.err();
             }
-            SessionEvent::Deltas(DeltaProgress::Restarted(at)) => self.agent.on_deltas(DeltaEvent::Restarted(at)),
+            SessionEvent::Deltas(DeltaProgress::Restarted(at)) => {
+                self.agent.on_deltas(DeltaEvent::Restarted(at));
+                progress::on_delta(&mut self.agent.world, &mut self.numbers, DeltaProgress::Restarted(at));
+            }
             SessionEvent::Deltas(DeltaProgress::Contradicted(at)) => self.agent.on_deltas(DeltaEvent::Contradicted(at)),
             SessionEvent::Deltas(DeltaProgress::Uploaded(upload)) => self.agent.on_deltas(DeltaEvent::Uploaded(upload)),
             SessionEvent::Deltas(report) => progress::on_delta(&mut self.agent.world, &mut self.numbers, report),

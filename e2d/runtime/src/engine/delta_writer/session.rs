@@ -154,13 +154,13 @@ impl Session {
         let client = etcd.client().await?;
         let is_overdue = E::IS_FOREIGN && client.status().await?.revision > end.revision;
         let mut follower = engine.checksums.follow().await;
+        let checksum = check_start(engine, &client, &mut follower, stream, end).await?;
 
         let Membership { lineage, epoch, .. } = recording.place;
-        let newest_snapshot = async { catalogue::newest(&**store, keys, lineage, epoch).await.ok()?.0 };
+        let newest_snapshot = async { Ok::<_, SessionEnd>(catalogue::newest(&**store, keys, lineage, epoch).await?.0) };
         let backlog = &engine.checksums.backlog;
         Box::pin(backlog.measure_since(&client, end.revision, newest_snapshot)).await?;
 
-        let checksum = check_start(engine, &client, &mut follower, stream, end).await?;
         let changes = backlog.watch(&client, end.revision).await;
         let changes = changes.map_err(|error| SessionEnd::of_watch(error, end.revision))?;
 
