@@ -356,7 +356,7 @@ async fn a_backlog_over_the_limit_is_replaced_by_a_snapshot() -> Result<()> {
     cluster.wait_first_snapshot(0)?;
     let mut client = Client::connect([format!("http://{}:2379", cluster.address(0))], None).await?;
 
-    let mut back_up_after_an_outage = async |values: usize| -> Result<serde_json::Value> {
+    let mut back_up_after_an_outage = async |values: usize| -> Result<i64> {
         proxy.set_handler(|request| {
             let is_delta = request.method() == "PUT" && request.uri().path().contains("/segments/");
             if is_delta { ProxyAction::Reject(503) } else { ProxyAction::Pass }
@@ -369,17 +369,18 @@ async fn a_backlog_over_the_limit_is_replaced_by_a_snapshot() -> Result<()> {
         proxy.set_handler(|_| ProxyAction::Pass);
 
         let revision = client.put("last", "", None).await?.header().context("no header")?.revision();
-        cluster.wait_status(0, "the backups to catch up", |status| status["store"]["reaches_revision"] == revision)
+        cluster.wait_backed_up(0, revision)?;
+        Ok(revision)
     };
 
-    let after_small = back_up_after_an_outage(8).await?;
-    let after_large = back_up_after_an_outage(64).await?;
-    client.put("k", "after the gap", None).await?;
-    let revision = keyspace(&mut client, 0).await?.0;
-    cluster.wait_status(0, "deltas to resume", |status| status["store"]["reaches_revision"] == revision)?;
+    back_up_after_an_outage(8).await?;
+    ensure!(!cluster.log(0)?.contains("DeltaChainBroken"), "a small backlog was skipped");
 
-    ensure!(after_small["store"]["newest_revision"] == 1, "a small backlog caused a snapshot: {after_small:#}");
-    ensure!(after_large["store"]["newest_revision"] == revision - 1, "no snapshot replaced the backlog");
+    let skipped = back_up_after_an_outage(64).await?;
+    cluster.wait_status(0, "a snapshot of the backlog", |status| status["store"]["newest_revision"] == skipped)?;
+    client.put("k", "after the gap", None).await?;
+    cluster.wait_backed_up(0, skipped + 1)?;
+
     ensure!(cluster.log(0)?.contains("could stall etcd"), "the gap was not explained");
     cluster.wait_health(0, "healthy")?;
     cluster.finish(&base_log_gate().allow("DeltaChainBroken", "the backlog exceeds the limit"))
