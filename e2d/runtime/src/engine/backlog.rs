@@ -4,13 +4,15 @@
 //! lock that writes need (`syncWatchers` in `watchable_store.go`). A client can neither limit nor slow that read.
 
 mod growth;
+mod policy;
 
 use super::live_checksums::scan;
 use e2d_backup::catalogue::ListedSnapshot;
 use e2d_backup::snapshot::Outcome;
 use e2d_core::base::id::Revision;
 use e2d_etcd::client::{CallError, Change, Changes, Client};
-use growth::{Growth, MAX_REVISION_BYTES, Sample, revisions_between};
+use growth::{Growth, Sample};
+use policy::{Allowance, Lag};
 use std::num::NonZeroU64;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -20,10 +22,6 @@ use tokio::time::{Instant, sleep, timeout};
 const CHECK_INTERVAL: Duration = Duration::from_millis(500);
 /// How long a check may delay the changes that the watch has already received.
 const CHECK_TIMEOUT: Duration = Duration::from_secs(1);
-/// Writes of more bytes a second than this are a burst, such as an import.
-const BURST_RATE: u64 = 4 << 20;
-/// How long the deltas wait for a burst to end.
-const MAX_BURST_WAIT: Duration = Duration::from_mins(1);
 
 #[derive(Debug, thiserror::Error)]
 pub(super) enum WatchError {
@@ -43,9 +41,7 @@ pub(crate) struct Backlog {
 #[derive(Debug, Default)]
 struct State {
     growth: Growth,
-    /// Raises the limit until a watch has caught up on the writes during the last read of all keys. Starting over takes
-    /// such a read, so a large and busy database would otherwise never get deltas.
-    allowance_bytes: u64,
+    allowance: Allowance,
 }
 
 impl Backlog {
@@ -58,7 +54,7 @@ impl Backlog {
     }
 
     pub(super) fn on_scan(&self, scan_time: Duration) {
-        self.state().allowance_bytes = scan_time.as_secs() * BURST_RATE;
+        self.state().allowance = Allowance::after_scan(scan_time);
     }
 
     /// Measures the changes after a revision from before this process knew etcd's size. `newest_snapshot` is awaited
@@ -73,10 +69,9 @@ impl Backlog {
         let Some(limit_bytes) = self.limit_bytes.filter(|_| !is_known).map(NonZeroU64::get) else { return Ok(()) };
 
         let now = sample(client).await?;
-        let mut most_bytes =
-            revisions_between(after, now.revision).saturating_mul(MAX_REVISION_BYTES).min(now.used_bytes);
+        let mut most_bytes = policy::most_written(after, now);
         if most_bytes > limit_bytes {
-            most_bytes = most_growth(newest_snapshot.await?.as_ref(), after, now);
+            most_bytes = policy::most_growth(newest_snapshot.await?.as_ref().map(sample_of), after, now);
         }
 
         // That growth may be in the deltas already. Only the keys tell when they were written.
@@ -99,13 +94,12 @@ impl Backlog {
 
     /// Waits, for a limited time, until etcd takes writes at a rate that a new watch could follow.
     pub(super) async fn wait_for_burst_to_end(&self, client: &Client) {
-        let deadline = Instant::now() + MAX_BURST_WAIT;
+        let started = Instant::now();
         let mut previous = None;
 
-        while Instant::now() < deadline {
-            let Some(revision) = self.observe(client).await else { return };
+        while let Some(revision) = self.observe(client).await {
             let last_second_bytes = previous.replace(revision).map(|after| self.state().growth.bytes_after(after));
-            if last_second_bytes.is_some_and(|bytes| bytes <= BURST_RATE) {
+            if !policy::waits_for_burst(started.elapsed(), last_second_bytes) {
                 return;
             }
             sleep(Duration::from_secs(1)).await;
@@ -120,13 +114,10 @@ impl Backlog {
 
         let mut state = self.state();
         let backlog_bytes = state.growth.bytes_after(received);
-        if backlog_bytes > limit_bytes.get().saturating_add(state.allowance_bytes) {
-            return Err(WatchError::TooFarBehind { backlog_bytes });
-        }
-
-        let has_caught_up = backlog_bytes < limit_bytes.get() / 2;
-        if has_caught_up {
-            state.allowance_bytes = 0;
+        match policy::lag(backlog_bytes, limit_bytes, state.allowance) {
+            Lag::CaughtUp => state.allowance = Allowance::default(),
+            Lag::Tolerable => {}
+            Lag::TooFar => return Err(WatchError::TooFarBehind { backlog_bytes }),
         }
         Ok(())
     }
@@ -174,20 +165,11 @@ async fn sample(client: &Client) -> Result<Sample, CallError> {
     Ok(Sample { revision: status.revision, used_bytes: status.used_bytes })
 }
 
-/// Returns by how much the database may have grown since revision `after`.
-fn most_growth(newest_snapshot: Option<&ListedSnapshot>, after: Revision, now: Sample) -> u64 {
-    match newest_snapshot {
-        // The deltas start with the epoch's first snapshot, which has just begun.
-        None => 0,
-        Some(snapshot) if snapshot.revision() > after => now.used_bytes,
-        Some(snapshot) => now.used_bytes.saturating_sub(used_bytes_of(snapshot)),
-    }
-}
-
-/// An unverified snapshot has only its file size, which includes the free pages.
-fn used_bytes_of(snapshot: &ListedSnapshot) -> u64 {
-    match snapshot.verified.as_ref().map(|check| &check.outcome) {
+fn sample_of(snapshot: &ListedSnapshot) -> Sample {
+    // An unverified snapshot has only its file size, which includes the free pages.
+    let used_bytes = match snapshot.verified.as_ref().map(|check| &check.outcome) {
         Some(Outcome::Sound(database)) => database.in_use_bytes,
         Some(Outcome::Damaged { .. }) | None => snapshot.archive.manifest.plain.size_bytes,
-    }
+    };
+    Sample { revision: snapshot.revision(), used_bytes }
 }
