@@ -286,15 +286,23 @@ fn ca_certificates(all: &[ParsedFile]) -> impl Iterator<Item = (&Utf8Path, &Cert
 }
 
 fn describe_error(certificate: &Certificate, error: &rustls::Error) -> String {
+    match certificate.version {
+        3 => describe_verify_error(error),
+        version => format!("X.509 version {version}: strict verifiers require version 3"),
+    }
+}
+
+/// Says why a certificate failed verification against a CA.
+#[must_use]
+pub fn describe_verify_error(error: &rustls::Error) -> String {
     use rustls::CertificateError::{BadSignature, UnsupportedSignatureAlgorithmForPublicKeyContext as OtherKeyType};
 
-    match (certificate.version, error) {
+    match error {
         // A signature is checked only against a CA that has the issuer's name.
-        (3, rustls::Error::InvalidCertificate(BadSignature | OtherKeyType { .. })) => {
+        rustls::Error::InvalidCertificate(BadSignature | OtherKeyType { .. }) => {
             "signed by another CA with the same name".into()
         }
-        (3, _) => error.to_string(),
-        (version, _) => format!("X.509 version {version}: strict verifiers require version 3"),
+        _ => error.to_string(),
     }
 }
 

@@ -122,7 +122,7 @@ fn load(
     let host = ServerName::try_from(expected.host.as_str()).map_err(|error| rustls::Error::General(error.to_string()));
     if let Err(error) = host.and_then(|host| identity.verify_own_certificate_for(usage, &host, now)) {
         let path = pair.cert.clone();
-        let why = describe(&error);
+        let why = inspect::describe_verify_error(&error);
         let is_fatal = expected.is_required || !is_san_mismatch(&error);
         if is_fatal {
             return Err(CertificateError::Refused { flag, path, authority: keys.ca_cert.clone(), why });
@@ -140,18 +140,6 @@ fn load(
 fn is_mounted_for_group(key: &Utf8Path) -> bool {
     let runs_as_root = rustix::process::geteuid().is_root();
     !runs_as_root && std::fs::metadata(key).is_ok_and(|file| file.uid() == 0 && file.mode() & 0o077 == 0o040)
-}
-
-fn describe(error: &rustls::Error) -> String {
-    use rustls::CertificateError::{BadSignature, UnsupportedSignatureAlgorithmForPublicKeyContext as OtherKeyType};
-
-    match error {
-        // A signature is checked only against a CA that has the issuer's name.
-        rustls::Error::InvalidCertificate(BadSignature | OtherKeyType { .. }) => {
-            "signed by another CA with the same name".into()
-        }
-        _ => error.to_string(),
-    }
 }
 
 fn is_san_mismatch(error: &rustls::Error) -> bool {
