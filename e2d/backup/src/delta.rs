@@ -9,11 +9,13 @@
 //! * [`DeltaReader`] and [`SummaryReader`] read many, from a [`Pack`] where possible.
 //! * [`Chain`] computes how far they reach.
 //! * [`replay()`] applies them to a snapshot's database.
+//! * [`KeyLookup`] reads one key from a snapshot and its deltas.
 //! * [`compare()`] checks that a database has the same history.
 
 mod chain;
 mod compare;
 mod content;
+mod lookup;
 mod name;
 mod pack;
 mod reader;
@@ -26,6 +28,7 @@ pub use chain::Chain;
 pub use compare::{Compared, compare};
 pub(crate) use content::download_checked;
 pub use content::{DeltaError, read};
+pub use lookup::KeyLookup;
 pub use name::{DeltaName, Stream, all_deltas, key_locations, list, list_between, list_usable};
 pub(crate) use name::{Listing, list_versions};
 pub(crate) use pack::list_packs;

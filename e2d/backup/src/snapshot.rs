@@ -36,8 +36,8 @@ pub use manifest::{
 };
 pub use name::{PREFIX, Part, SnapshotName};
 pub use plain::{Compaction, Repairs, repair};
-pub(crate) use read::fetch_to_temp;
 pub use read::{FetchError, Prefetched, fetch, fetch_for_restore, fetch_unnamed};
+pub(crate) use read::{fetch_to_temp, read_abridged};
 pub use replayed::{Export, Replayed, ReplayedError};
 pub(crate) use temp_file::TempFile;
 pub use temp_file::remove_stale_temp_files;

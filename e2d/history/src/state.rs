@@ -5,7 +5,8 @@ use super::sort::{Sorted, Sorter};
 use super::{Event, History, HistoryError};
 use camino::Utf8Path;
 use e2d_backup::database::{Change, Database};
-use e2d_backup::{delta, snapshot};
+use e2d_backup::delta::{self, KeyLookup};
+use e2d_backup::snapshot;
 use e2d_core::base::id::Revision;
 use std::fs::File;
 use std::sync::atomic::AtomicU64;
@@ -73,6 +74,37 @@ impl History {
         State::read(database, revision, range, &self.scratch)
     }
 
+    /// Returns the put that wrote a key's value at a revision, and that value.
+    pub async fn get(&mut self, revision: Revision, key: &[u8]) -> Result<Option<(Change, Vec<u8>)>, HistoryError> {
+        self.check_revision(revision).await?;
+        let bases = self.inventory.bases(revision)?;
+        match (self.get_from(bases[0], revision, key).await, bases.get(1)) {
+            (Err(error), Some(fallback)) => self.get_from(*fallback, revision, key).await.or(Err(error)),
+            (put, _) => put,
+        }
+    }
+
+    async fn get_from(
+        &self,
+        snapshot: usize,
+        revision: Revision,
+        key: &[u8],
+    ) -> Result<Option<(Change, Vec<u8>)>, HistoryError> {
+        let (stored, stream) = (&self.snapshots[snapshot], self.inventory.snapshots[snapshot].stream);
+        let lookup = Box::pin(KeyLookup::start(&*self.store, &self.keys, stored, &self.scratch, key, revision)).await;
+
+        if let Some(lookup) = lookup.map_err(|error| HistoryError::Snapshot(error.into()))? {
+            let Some(put) = Box::pin(lookup.finish(&self.store, &self.keys, stream)).await? else { return Ok(None) };
+            return Ok(put.change()?.zip(Some(put.key_value()?.value)));
+        }
+
+        let range = KeyRange { start: key.to_vec(), is_prefix: false };
+        let mut state = State::read(self.database(snapshot, revision).await?, revision, &range, &self.scratch)?;
+        let Some(put) = state.next()? else { return Ok(None) };
+        let value = state.value(&put)?;
+        Ok(Some((put, value)))
+    }
+
     /// Emits the puts and deletes whose result is the state at a revision, oldest first. This needs no sorting.
     pub async fn scan(
         &mut self,
@@ -124,3 +156,6 @@ impl History {
         file.map_err(|error| HistoryError::Snapshot(error.into()))
     }
 }
+
+#[cfg(test)]
+mod tests;

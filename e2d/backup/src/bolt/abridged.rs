@@ -33,10 +33,11 @@ pub(crate) enum Fate {
 pub(super) struct Locations(Vec<u32>);
 
 /// Takes a bbolt file, and writes the copy. Fails if the file does not suit that: see [`Self::has_given_up`].
-pub(crate) struct Abridger<W> {
+pub(crate) struct Abridger<W, F> {
     copy: W,
     copied_bytes: u64,
-    abridge: fn(key: &[u8], value: &[u8]) -> Fate,
+    /// Takes a leaf's key and value.
+    abridge: F,
     meta: Option<Meta>,
     /// The input from page `next_id` on.
     window: Vec<u8>,
@@ -52,8 +53,8 @@ pub(crate) struct Abridged {
     locations: Locations,
 }
 
-impl<W: Write> Abridger<W> {
-    pub(crate) fn new(copy: W, abridge: fn(&[u8], &[u8]) -> Fate) -> Self {
+impl<W: Write, F: Fn(&[u8], &[u8]) -> Fate> Abridger<W, F> {
+    pub(crate) fn new(copy: W, abridge: F) -> Self {
         Self {
             copy,
             copied_bytes: 0,
@@ -187,7 +188,7 @@ impl<W: Write> Abridger<W> {
     }
 }
 
-impl<W: Write> Write for Abridger<W> {
+impl<W: Write, F: Fn(&[u8], &[u8]) -> Fate> Write for Abridger<W, F> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         self.window.extend_from_slice(bytes);
 

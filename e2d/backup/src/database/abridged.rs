@@ -1,26 +1,31 @@
-//! Validates a streamed database from a copy in which each record has a hash instead of its value.
+//! Reads a streamed database from a copy in which the records have a hash instead of their value.
 //!
 //! Each record is checked before it is abridged, and the copy is then read by the code that reads a whole database.
 
 use super::record::{self, Position};
-use super::{Database, DatabaseError, Facts};
+use super::{Database, DatabaseError};
 use crate::bolt::{Abridged, Abridger, Fate};
-use crate::checksum::{Checksum, hash_record};
+use crate::checksum::hash_record;
 use prost::Message as _;
 use std::io::{Read, Seek, Write};
 
 /// The protobuf tag of 64 bits in field 5, which is a `KeyValue`'s value. A [`record::Head`] skips that field.
 const HASH_TAG: u8 = 5 << 3 | 1;
 
-/// Returns a sink for a database that writes its abridged copy.
-pub(crate) fn abridger<W: Write>(copy: W) -> Abridger<W> {
-    Abridger::new(copy, abridge_record)
+/// Returns a sink for a database that writes its abridged copy. `keeps_value` selects the records that stay as they are,
+/// by their position and etcd key.
+pub(crate) fn abridger<W: Write>(
+    copy: W,
+    keeps_value: impl Fn(Position, &[u8]) -> bool,
+) -> Abridger<W, impl Fn(&[u8], &[u8]) -> Fate> {
+    Abridger::new(copy, move |key: &[u8], value: &[u8]| abridge_record(key, value, &keeps_value))
 }
 
-fn abridge_record(key: &[u8], value: &[u8]) -> Fate {
+fn abridge_record(key: &[u8], value: &[u8], keeps_value: impl Fn(Position, &[u8]) -> bool) -> Fate {
     let Some((position, deletion)) = Position::parse(key) else { return Fate::Keep };
 
     match record::head(position, deletion, value) {
+        Ok(Some(head)) if keeps_value(position, &head.key) => Fate::Keep,
         Ok(Some(head)) => {
             let mut replacement = head.encode_to_vec();
             replacement.push(HASH_TAG);
@@ -38,10 +43,10 @@ pub(super) fn hash_in(replacement: &[u8]) -> u64 {
 }
 
 impl Abridged {
-    /// Returns what [`Database::facts_and_checksum`] returns for the original, if that is valid. An error does not prove
-    /// that it is invalid.
-    pub(crate) fn facts_and_checksum(self, copy: impl Read + Seek) -> Result<(Facts, Checksum), DatabaseError> {
-        Database::of_bolt(self.open(copy))?.facts_and_checksum()
+    /// Opens the copy. It has the original's facts, checksum and keys, but only the values that were kept. No error in
+    /// reading it proves that the original is invalid.
+    pub(crate) fn database<R: Read + Seek>(self, copy: R) -> Result<Database<R>, DatabaseError> {
+        Database::of_bolt(self.open(copy))
     }
 }
 
@@ -49,7 +54,8 @@ impl Abridged {
 mod tests {
     use super::*;
     use crate::bolt::Extension;
-    use crate::database::{KeyValue, Record};
+    use crate::checksum::Checksum;
+    use crate::database::{Facts, KeyValue, Record};
     use e2d_core::base::id::Revision;
     use proptest::prelude::*;
     use std::io::Cursor;
@@ -97,11 +103,13 @@ mod tests {
     /// Returns the copy, and what is read from it.
     fn read_abridged(bytes: &[u8], chunk_bytes: usize) -> (Vec<u8>, Option<(Facts, Checksum)>) {
         let mut copy = Vec::new();
-        let mut sink = abridger(&mut copy);
+        let mut sink = abridger(&mut copy, |_, _| false);
         let written = bytes.chunks(chunk_bytes).try_for_each(|chunk| sink.write_all(chunk));
         let abridged = written.and_then(|()| sink.finish()).ok();
+        drop(sink);
 
-        let found = abridged.and_then(|abridged| abridged.facts_and_checksum(Cursor::new(&copy)).ok());
+        let database = abridged.and_then(|abridged| abridged.database(Cursor::new(&copy)).ok());
+        let found = database.and_then(|mut database| database.facts_and_checksum().ok());
         (copy, found)
     }
 
@@ -129,7 +137,7 @@ mod tests {
     #[test]
     fn a_page_that_is_too_large_to_buffer_is_left_to_a_whole_copy() {
         let bytes = extended([vec![7; 17 << 20]].into_iter());
-        let mut sink = abridger(std::io::sink());
+        let mut sink = abridger(std::io::sink(), |_, _| false);
 
         sink.write_all(&bytes).unwrap_err();
 

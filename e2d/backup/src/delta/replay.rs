@@ -17,6 +17,7 @@ use e2d_core::base::id::Revision;
 use e2d_support::code::Code;
 use std::collections::BTreeMap;
 use std::fs::File;
+use std::io::{Read, Seek};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
@@ -117,7 +118,7 @@ pub async fn replay_into(
 ) -> Result<Revision, ReplayError> {
     let options = FetchOptions { packs, prefetch: Prefetch::Fast };
     let (file, path) = database;
-    apply_chains(store, keys, stream, (ReservedFile::new(file), path), wanted, options, added_bytes).await
+    apply_to_file(store, keys, stream, (ReservedFile::new(file), path), wanted, options, added_bytes).await
 }
 
 /// Like [`replay_into`], but may use the disk reserve. For a node's own restore, during which its etcd is stopped.
@@ -130,7 +131,7 @@ pub async fn replay_using_reserve(
     added_bytes: &AtomicU64,
 ) -> Result<Revision, ReplayError> {
     let options = FetchOptions { packs: Packs::Use, prefetch: Prefetch::Fast };
-    apply_chains(store, keys, stream, (ReservedFile::unlimited(file), path), wanted, options, added_bytes).await
+    apply_to_file(store, keys, stream, (ReservedFile::unlimited(file), path), wanted, options, added_bytes).await
 }
 
 /// Like [`replay_into`], but downloads only one pack ahead.
@@ -143,10 +144,10 @@ pub async fn replay_with_low_memory(
 ) -> Result<Revision, ReplayError> {
     let options = FetchOptions { packs: Packs::Use, prefetch: Prefetch::LowMemory };
     let (file, path) = database;
-    apply_chains(store, keys, stream, (ReservedFile::new(file), path), wanted, options, &AtomicU64::new(0)).await
+    apply_to_file(store, keys, stream, (ReservedFile::new(file), path), wanted, options, &AtomicU64::new(0)).await
 }
 
-async fn apply_chains(
+async fn apply_to_file(
     store: &Arc<dyn Store>,
     keys: &Keys,
     stream: Stream,
@@ -156,11 +157,27 @@ async fn apply_chains(
     added_bytes: &AtomicU64,
 ) -> Result<Revision, ReplayError> {
     let failed = |source| ReplayError::Database { path: path.to_owned(), source };
-    let mut replay = in_thread(move || Replay::open(file, wanted)).await.map_err(failed)?;
-    let from = replay.head.revision();
-    if from >= wanted {
-        return Ok(from);
+    let replay = in_thread(move || DatabaseFile::open(file, wanted)).await.map_err(failed)?;
+    if replay.is_complete() {
+        return Ok(replay.revision());
     }
+
+    let replay = apply_chains(store, keys, stream, (replay, path), options, added_bytes).await?;
+    in_thread(move || replay.target.finish()).await.map_err(failed)?;
+    Ok(wanted)
+}
+
+/// Applies deltas until the replay is complete. `path` is used only in errors.
+pub(super) async fn apply_chains<T: Target>(
+    store: &Arc<dyn Store>,
+    keys: &Keys,
+    stream: Stream,
+    (mut replay, path): (Replay<T>, &Utf8Path),
+    options: FetchOptions,
+    added_bytes: &AtomicU64,
+) -> Result<Replay<T>, ReplayError> {
+    let failed = |source| ReplayError::Database { path: path.to_owned(), source };
+    let (from, wanted) = (replay.revision(), replay.until);
 
     // Maps each delta to its size. To save requests, the listing stops at the first page that goes beyond `wanted`.
     let mut candidates = list_between(&**store, keys, stream, from, wanted).await.map_err(DeltaError::List)?;
@@ -170,7 +187,7 @@ async fn apply_chains(
 
     loop {
         let Chain { segments: deltas, reaches } =
-            Chain::find(candidates.keys().copied().collect(), replay.head.revision(), wanted);
+            Chain::find(candidates.keys().copied().collect(), replay.revision(), wanted);
         let has_gap = reaches < wanted;
         if has_gap && !is_fully_listed {
             // Deltas are listed by their last revision, so one that closes the gap may be on a later page.
@@ -193,7 +210,7 @@ async fn apply_chains(
         let (fetched, applied) = tokio::join!(fetch(store, keys, deltas, options, sender, added_bytes), applying);
         let divergence;
         (replay, divergence) = applied.map_err(failed)?;
-        let Some(error) = divergence.or(fetched.err()) else { break };
+        let Some(error) = divergence.or(fetched.err()) else { return Ok(replay) };
 
         // Drop the deltas that the error shows to be unusable. If there are none, as when the store is unreachable,
         // another chain would not help.
@@ -205,9 +222,6 @@ async fn apply_chains(
         tracing::warn!(reason = %Code::DeltaSkipped, %error, "skipping unusable delta; trying another delta chain");
         earlier_errors.extend(last_error.replace(error));
     }
-
-    in_thread(move || replay.finish()).await.map_err(failed)?;
-    Ok(wanted)
 }
 
 pub(super) async fn in_thread<T: Send + 'static>(
@@ -255,31 +269,84 @@ pub(super) async fn fetch(
     Ok(())
 }
 
-/// A database that deltas are being applied to.
-struct Replay {
+/// Takes the changes of the deltas that continue a database's history.
+pub(super) trait Target: Send + 'static {
+    fn push(&mut self, record: &Record) -> Result<(), DatabaseError>;
+    fn add_leases(&mut self, leases: &[Lease]);
+}
+
+/// A database file that is being extended.
+struct DatabaseFile {
     file: Extension<ReservedFile>,
     keyspace: Tail,
     leases: BTreeMap<Vec<u8>, Vec<u8>>,
-    /// The database's current revision and its digest.
+}
+
+impl DatabaseFile {
+    fn open(file: ReservedFile, until: Revision) -> Result<Replay<Self>, DatabaseError> {
+        let mut database = Database::open(file)?;
+        let replay = Replay::after(&mut database, until)?;
+
+        let mut file = Extension::new(database.into_bolt())?;
+        let keyspace = file.begin_append(KEYSPACE)?;
+        Ok(replay.writing_to(Self { file, keyspace, leases: BTreeMap::new() }))
+    }
+
+    /// Commits the applied records and leases.
+    fn finish(mut self) -> Result<(), DatabaseError> {
+        self.file.attach(KEYSPACE, self.keyspace)?;
+        self.file.merge(LEASES, &self.leases)?;
+        self.file.finish()?;
+        Ok(())
+    }
+}
+
+impl Target for DatabaseFile {
+    fn push(&mut self, record: &Record) -> Result<(), DatabaseError> {
+        Ok(self.file.push(&mut self.keyspace, &record.key(), &record.value)?)
+    }
+
+    fn add_leases(&mut self, leases: &[Lease]) {
+        // A lease that no longer has keys simply expires after the restore.
+        self.leases.extend(leases.iter().map(Lease::entry));
+    }
+}
+
+/// A database's history, which deltas are being checked against and added to.
+pub(super) struct Replay<T> {
+    pub(super) target: T,
+    /// The current revision and its digest.
     head: RevisionDigest,
-    /// The database's current keys. Empty if no delta is needed.
+    /// The current keys. Empty if no delta is needed.
     index: KeyIndex,
     until: Revision,
 }
 
-impl Replay {
-    fn open(file: ReservedFile, until: Revision) -> Result<Self, DatabaseError> {
-        let mut database = Database::open(file)?;
+impl Replay<()> {
+    /// Starts at a database's last revision.
+    pub(super) fn after<R: Read + Seek>(database: &mut Database<R>, until: Revision) -> Result<Self, DatabaseError> {
         let (_, last) = database.revisions()?;
         let mut head = RevisionDigest::at(last);
         for record in database.since(last)? {
             head.add(&record?);
         }
-        let index = if last < until { database.index_at(last)? } else { KeyIndex::default() };
 
-        let mut file = Extension::new(database.into_bolt())?;
-        let keyspace = file.begin_append(KEYSPACE)?;
-        Ok(Self { file, keyspace, leases: BTreeMap::new(), head, index, until })
+        let index = if last < until { database.index_at(last)? } else { KeyIndex::default() };
+        Ok(Self { target: (), head, index, until })
+    }
+
+    pub(super) fn writing_to<T>(self, target: T) -> Replay<T> {
+        Replay { target, head: self.head, index: self.index, until: self.until }
+    }
+}
+
+impl<T: Target> Replay<T> {
+    pub(super) fn revision(&self) -> Revision {
+        self.head.revision()
+    }
+
+    pub(super) fn is_complete(&self) -> bool {
+        self.revision() >= self.until
     }
 
     /// Applies deltas until the channel closes or one diverges from the database. Returns that delta's error.
@@ -296,14 +363,6 @@ impl Replay {
             drop((decoded, memory_permit));
         }
         Ok((self, None))
-    }
-
-    /// Commits the applied records and leases.
-    fn finish(mut self) -> Result<(), DatabaseError> {
-        self.file.attach(KEYSPACE, self.keyspace)?;
-        self.file.merge(LEASES, &self.leases)?;
-        self.file.finish()?;
-        Ok(())
     }
 
     /// Returns whether a delta has the database's checksum and digest for the database's current revision.
@@ -329,7 +388,7 @@ impl Replay {
         for record in delta.records.iter().filter(is_new) {
             self.head.add(record);
             record.apply_to(&mut self.index)?;
-            self.file.push(&mut self.keyspace, &record.key(), &record.value)?;
+            self.target.push(record)?;
         }
 
         let revision = self.head.revision();
@@ -338,8 +397,7 @@ impl Replay {
             return Err(DatabaseError::Record { position: Position { revision, change: 0 }, what });
         }
 
-        // A lease that no longer has keys simply expires after the restore.
-        self.leases.extend(delta.leases.iter().map(Lease::entry));
+        self.target.add_leases(&delta.leases);
         Ok(())
     }
 }

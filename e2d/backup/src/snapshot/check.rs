@@ -331,8 +331,7 @@ pub async fn record_drill(
 }
 
 fn read_abridged(source: Source) -> Result<Option<(Facts, Checksum)>, FetchError> {
-    let unpacked = source.unpack_abridged()?;
-    Ok(unpacked.and_then(|(abridged, mut copy)| abridged.facts_and_checksum(copy.file()).ok()))
+    source.read_abridged(|_, _| false, |mut database| database.facts_and_checksum().ok())
 }
 
 fn verify_database(mut temp_file: TempFile, claimed: Revision) -> Result<Examined, DatabaseError> {

@@ -7,6 +7,7 @@ use super::decode::{Checksums, DecodeError};
 use super::temp_file::{Durability, TempFile};
 use super::unpack::Source;
 use super::{Part, SnapshotForm, StoredSnapshot};
+use crate::database::{Database, Position};
 use crate::keys::{KeyError, Keys};
 use crate::pipe::{self, CHUNK_BYTES, TaskWriter};
 use crate::priority::at_low_priority;
@@ -144,6 +145,20 @@ pub async fn fetch_unnamed(
         fetch_to_temp_with(store, keys, snapshot, dir, (Checksums::StoredOnly, true), &AtomicU64::new(0), keep_open)
             .await?;
     file.map_err(|source| FetchError::File { path: dir.to_owned(), source })
+}
+
+/// Like [`fetch_unnamed`], but writes an abridged copy with the values that `keeps_value` selects. Returns what `read`
+/// finds in it, or `None` if that takes a whole copy.
+pub(crate) async fn read_abridged<T: Send + 'static>(
+    store: &dyn Store,
+    keys: &Keys,
+    snapshot: &StoredSnapshot,
+    dir: &Utf8Path,
+    keeps_value: impl Fn(Position, &[u8]) -> bool + Send + 'static,
+    read: impl FnOnce(Database<&mut File>) -> Option<T> + Send + 'static,
+) -> Result<Option<T>, FetchError> {
+    let unpack = move |source: Source| source.read_abridged(keeps_value, read);
+    fetch_with(store, keys, snapshot, dir, (Checksums::StoredOnly, true), &AtomicU64::new(0), unpack).await
 }
 
 async fn fetch_to_file(

@@ -4,11 +4,11 @@ use super::Manifest;
 use super::decode::{Checksums, DecodeError, decode_with};
 use super::read::FetchError;
 use super::temp_file::TempFile;
-use crate::bolt::Abridged;
+use crate::database::{self, Database, Position};
 use crate::disk_reserve::DiskSpace;
 use crate::keys::DataKey;
+use crate::page_cache;
 use crate::pipe::{self, ThreadReader};
-use crate::{database, page_cache};
 use camino::{Utf8Path, Utf8PathBuf};
 use e2d_pace::Writeback;
 use rustix::fs::Advice;
@@ -49,8 +49,13 @@ impl Source {
         Ok(temp_file)
     }
 
-    /// Like [`Self::unpack`], but writes an abridged copy. Returns `None` if the database does not suit that.
-    pub(super) fn unpack_abridged(mut self) -> Result<Option<(Abridged, TempFile)>, FetchError> {
+    /// Like [`Self::unpack`], but writes an abridged copy, and returns what `read` finds in it. Returns `None` if the
+    /// database does not suit that.
+    pub(super) fn read_abridged<T>(
+        mut self,
+        keeps_value: impl Fn(Position, &[u8]) -> bool + Send,
+        read: impl FnOnce(Database<&mut File>) -> Option<T>,
+    ) -> Result<Option<T>, FetchError> {
         if self.manifest.plain.size_bytes > MAX_ABRIDGED_BYTES {
             return Ok(None);
         }
@@ -58,13 +63,13 @@ impl Source {
 
         // The size of the copy depends on that of the values, so only the writer can find that it does not fit.
         let file = BufWriter::with_capacity(pipe::CHUNK_BYTES, self.writer(&mut temp_file, 0)?);
-        let mut sink = database::abridger(file);
+        let mut sink = database::abridger(file, keeps_value);
         let abridged = self.decode_into(&mut sink).and_then(|()| sink.finish().map_err(DecodeError::Plain));
         let has_given_up = sink.has_given_up();
         drop(sink);
 
         match abridged {
-            Ok(abridged) => Ok(Some((abridged, temp_file))),
+            Ok(abridged) => Ok(abridged.database(temp_file.file()).ok().and_then(read)),
             Err(_) if has_given_up => Ok(None),
             Err(source) => Err(self.classify(&temp_file, source)),
         }
@@ -73,14 +78,18 @@ impl Source {
     /// Returns a writer for the file, if the disk has space for `size_bytes`.
     fn writer<'a>(&self, temp_file: &'a mut TempFile, size_bytes: u64) -> Result<ReserveWriter<'a>, FetchError> {
         let space = temp_file.space().map_err(|source| self.file_error(source))?;
-        let reserved_bytes = if self.protects_etcd { space.reserved_bytes() } else { 0 };
-        let needed_bytes = size_bytes.saturating_add(OVERHEAD_BYTES.max(reserved_bytes));
+        let reserved_bytes = self.reserved_bytes(&space);
+        let needed_bytes = needed_bytes(size_bytes, reserved_bytes);
         if space.available_bytes < needed_bytes {
             let available_bytes = space.available_bytes;
             return Err(FetchError::NoSpace { path: self.dir.clone(), needed_bytes, available_bytes });
         }
 
         Ok(ReserveWriter { file: temp_file.file(), reserved_bytes, flushing: self.flushing() })
+    }
+
+    fn reserved_bytes(&self, space: &DiskSpace) -> u64 {
+        if self.protects_etcd { space.reserved_bytes() } else { 0 }
     }
 
     fn flushing(&self) -> Flushing {
@@ -100,8 +109,9 @@ impl Source {
 
     fn classify(&self, temp_file: &TempFile, source: DecodeError) -> FetchError {
         // Measure again, because other processes also write to this disk.
-        let available_bytes = temp_file.space().map_or(0, |space| space.available_bytes);
-        classify_decode_error(&self.manifest, &self.dir, available_bytes, source)
+        let (available_bytes, reserved_bytes) =
+            temp_file.space().map_or((0, 0), |space| (space.available_bytes, self.reserved_bytes(&space)));
+        classify_decode_error(&self.manifest, &self.dir, available_bytes, reserved_bytes, source)
     }
 
     fn file_error(&self, source: io::Error) -> FetchError {
@@ -168,14 +178,25 @@ impl Write for ReserveWriter<'_> {
     }
 }
 
+/// Returns the free space that writing a file takes.
+fn needed_bytes(size_bytes: u64, reserved_bytes: u64) -> u64 {
+    size_bytes.saturating_add(OVERHEAD_BYTES.max(reserved_bytes))
+}
+
 /// Converts a decode error. A local write failure is reported with its path, and not as a corrupt snapshot.
-fn classify_decode_error(manifest: &Manifest, dir: &Utf8Path, available_bytes: u64, source: DecodeError) -> FetchError {
+fn classify_decode_error(
+    manifest: &Manifest,
+    dir: &Utf8Path,
+    available_bytes: u64,
+    reserved_bytes: u64,
+    source: DecodeError,
+) -> FetchError {
     let path = dir.to_owned();
     match source {
         DecodeError::Plain(source)
             if matches!(source.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded) =>
         {
-            let needed_bytes = manifest.plain.size_bytes.saturating_add(OVERHEAD_BYTES);
+            let needed_bytes = needed_bytes(manifest.plain.size_bytes, reserved_bytes);
             FetchError::NoSpace { path, needed_bytes, available_bytes }
         }
         DecodeError::Plain(source) => FetchError::File { path, source },
@@ -194,7 +215,7 @@ mod tests {
         let manifest = include_bytes!("../../tests/data/golden/manifest-v1.json");
         let manifest = Manifest::decode(manifest).unwrap().manifest;
         let classify =
-            |errno: Errno| classify_decode_error(&manifest, "/scratch".into(), 9, DecodeError::Plain(errno.into()));
+            |errno: Errno| classify_decode_error(&manifest, "/scratch".into(), 9, 0, DecodeError::Plain(errno.into()));
         for errno in [Errno::NOSPC, Errno::DQUOT] {
             let error = classify(errno);
             let needed = (manifest.plain.size_bytes + OVERHEAD_BYTES).div_ceil(1 << 20);
@@ -205,5 +226,19 @@ mod tests {
             assert!(!error.is_damage());
         }
         assert_eq!(classify(Errno::IO).to_string(), "cannot write /scratch");
+    }
+
+    /// An abridged copy finds out only while it is written that it would eat into the reserve.
+    #[test]
+    fn full_disk_error_counts_the_reserve_as_needed() {
+        const RESERVED_BYTES: u64 = 1 << 30;
+        let manifest = include_bytes!("../../tests/data/golden/manifest-v1.json");
+        let manifest = Manifest::decode(manifest).unwrap().manifest;
+        let full = DecodeError::Plain(io::ErrorKind::StorageFull.into());
+
+        let error = classify_decode_error(&manifest, "/scratch".into(), RESERVED_BYTES - 1, RESERVED_BYTES, full);
+
+        let FetchError::NoSpace { needed_bytes, .. } = error else { panic!("{error}") };
+        assert_eq!(needed_bytes, manifest.plain.size_bytes + RESERVED_BYTES);
     }
 }

@@ -1,6 +1,7 @@
 //! Tests that deltas replay identically onto a real database however they are split, or fail with a specific error.
 
 mod histories;
+mod lookups;
 mod packs;
 mod replicas;
 

@@ -77,8 +77,7 @@ impl GetArgs {
     pub(super) async fn run(&self, args: &KeysArgs, history: &mut History) -> Result<(), Failure> {
         let range = args.range(&self.key, false)?;
         let revision = self.at.resolve(history).await?;
-        let mut state = history.state(revision, &range).await?;
-        let Some(put) = state.next()? else {
+        let Some((put, value)) = history.get(revision, &range.start).await? else {
             let error = NotFoundError(escape(&range.start), revision);
             return Err(Failure::failed_with_hint(
                 error,
@@ -86,7 +85,7 @@ impl GetArgs {
             )
             .reason(Code::KeyNotFound));
         };
-        let value = state.value(&put)?;
+
         if args.output == Format::Json {
             let mut object = with_key(put_json(&put, Some(&value)), &put.key);
             object["revision"] = json!(revision);
