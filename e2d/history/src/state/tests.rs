@@ -1,3 +1,5 @@
+//! Tests reading one key from a backup store.
+
 use super::*;
 use e2d_backup::catalogue;
 use e2d_backup::database::{KeyValue, Position, Record};
