@@ -167,6 +167,8 @@ impl<'a> Runner<'a> {
 
         command.env("E2D_TEST_PARTS", self.workspace.parts()).env("E2D_TEST_BIN", self.e2d());
         command.env("E2D_TEST_SOURCE", &self.workspace.root).env("AWS_EC2_METADATA_DISABLED", "true");
+        // The tests' servers have CAs of their own, and each AWS client would parse the host's whole bundle.
+        command.env_remove("AWS_CA_BUNDLE");
         if self.is_frozen {
             command.env("INSTA_WORKSPACE_ROOT", &self.workspace.root).env("INSTA_UPDATE", "no");
         }
