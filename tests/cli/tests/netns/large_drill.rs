@@ -14,35 +14,39 @@ fn hash_count(machine: &Machine) -> Result<String> {
     line.map(str::to_owned).ok_or_else(|| anyhow::anyhow!("{HASH_COUNT} is not in {metrics}"))
 }
 
-/// S15
-#[test]
-fn drill_of_a_large_database_compares_its_keys_without_asking_etcd_for_a_hash() -> Result<()> {
-    let machine = Machine::new("large-drill", EtcdVersion::DEFAULT)?;
-    let node = machine.serve(&["--drill-interval=0"])?;
+mod slow {
+    use super::*;
 
-    let value = machine.dir().join("value");
-    fs_err::write(&value, vec![b'x'; 1_400_000])?;
-    for number in 0..50 {
-        machine.etcdctl(&[], &format!("put large/{number} <{value}"))?;
+    /// S15
+    #[test]
+    fn drill_of_a_large_database_compares_its_keys_without_asking_etcd_for_a_hash() -> Result<()> {
+        let machine = Machine::new("large-drill", EtcdVersion::DEFAULT)?;
+        let node = machine.serve(&["--drill-interval=0"])?;
+
+        let value = machine.dir().join("value");
+        fs_err::write(&value, vec![b'x'; 1_400_000])?;
+        for number in 0..50 {
+            machine.etcdctl(&[], &format!("put large/{number} <{value}"))?;
+        }
+        machine.wait_status("the writes to be backed up", |status| {
+            status["store"]["reaches_revision"] == 51 && status["database"]["bytes"].as_u64() > Some(64 << 20)
+        })?;
+        let before = hash_count(&machine)?;
+
+        let binaries = Parts::locate()?.etcd(EtcdVersion::DEFAULT)?;
+        let report = machine.cli_ok(&["snapshot", "verify", "--drill", "--etcd-bin-dir", binaries.as_str()])?;
+
+        ensure!(report.contains("the restored data matches the cluster"), "{report}");
+        ensure!(hash_count(&machine)? == before, "the drill asked etcd for its hash");
+
+        corrupt_values(&machine)?;
+        let drill = machine.cli(&["snapshot", "verify", "--drill", "--etcd-bin-dir", binaries.as_str()])?;
+        ensure!(drill.code != 0, "{drill:#?}");
+        ensure!(format!("{drill:?}").contains("the restored data differs from the cluster"), "{drill:#?}");
+
+        Machine::stop(node)?;
+        machine.passed(&log_gate())
     }
-    machine.wait_status("the writes to be backed up", |status| {
-        status["store"]["reaches_revision"] == 51 && status["database"]["bytes"].as_u64() > Some(64 << 20)
-    })?;
-    let before = hash_count(&machine)?;
-
-    let binaries = Parts::locate()?.etcd(EtcdVersion::DEFAULT)?;
-    let report = machine.cli_ok(&["snapshot", "verify", "--drill", "--etcd-bin-dir", binaries.as_str()])?;
-
-    ensure!(report.contains("the restored data matches the cluster"), "{report}");
-    ensure!(hash_count(&machine)? == before, "the drill asked etcd for its hash");
-
-    corrupt_values(&machine)?;
-    let drill = machine.cli(&["snapshot", "verify", "--drill", "--etcd-bin-dir", binaries.as_str()])?;
-    ensure!(drill.code != 0, "{drill:#?}");
-    ensure!(format!("{drill:?}").contains("the restored data differs from the cluster"), "{drill:#?}");
-
-    Machine::stop(node)?;
-    machine.passed(&log_gate())
 }
 
 /// Changes the values in the running member's database.

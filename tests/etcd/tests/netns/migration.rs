@@ -99,40 +99,35 @@ fn manual_migration_and_rollback_follow_the_guide() -> Result<()> {
     cluster.finish(&log_gate())
 }
 
-mod smoke {
-    use super::*;
-
-    /// S1 S2 S7 S9 S19: three empty machines with the original CA key run with `--import`. One converts the encrypted Go
-    /// e2d backup in the bucket, all restore from it, and no etcd key is missing. The converted snapshot is encrypted too.
-    #[test]
-    fn encrypted_go_e2d_backup_is_imported_from_s3() -> Result<()> {
-        let ca_key = go_fixture("ca.key");
-        let mut cluster =
-            Setup::new("old_backup", 3).store(Store::Bucket).with_ca_key(Utf8Path::new(&ca_key)).build()?;
-        let pointer = format!(r#"{{"Path":"{BACKUP}","Timestamp":"2026-11-22T09:29:15+0000"}}"#);
-        install_go_backup(&cluster, |path| std::fs::write(path, &pointer))?;
-        for object in [BACKUP, "etcd.snapshot.LATEST"] {
-            cluster.set_etag(object)?;
-        }
-        cluster.start_all()?;
-        let key = cluster.dir().join("backup.key").to_string();
-        for n in cluster.all() {
-            cluster.wait_for_reason(n, "ImportRequired")?;
-            cluster.ensure_off(n)?;
-            cluster.set_flags(n, &["--import", "--snapshot-key-file", &key]);
-        }
-        ensure!(cluster.logged_cluster_ids()?.is_empty(), "a node has started etcd");
-        cluster.start_all()?;
-        cluster.wait_healthy("after importing the Go e2d backup")?;
-        assert_fully_imported(&cluster)?;
-        let (cluster_ids, imported) = (cluster.logged_cluster_ids()?, cluster.snapshot_files(0)?);
-        let extensions: Vec<_> = imported.iter().filter_map(|path| path.extension()).collect();
-        let is_one_snapshot = extensions == ["check", "enc", "key", "manifest"];
-        ensure!(
-            cluster_ids.len() == 1 && is_one_snapshot,
-            "expected one cluster and one imported snapshot, found {cluster_ids:?} and {imported:?}"
-        );
-        cluster.wait_hashes_match()?;
-        cluster.finish(&log_gate())
+/// S1 S2 S7 S9 S19: three empty machines with the original CA key run with `--import`. One converts the encrypted Go
+/// e2d backup in the bucket, all restore from it, and no etcd key is missing. The converted snapshot is encrypted too.
+#[test]
+fn encrypted_go_e2d_backup_is_imported_from_s3() -> Result<()> {
+    let ca_key = go_fixture("ca.key");
+    let mut cluster = Setup::new("old_backup", 3).store(Store::Bucket).with_ca_key(Utf8Path::new(&ca_key)).build()?;
+    let pointer = format!(r#"{{"Path":"{BACKUP}","Timestamp":"2026-11-22T09:29:15+0000"}}"#);
+    install_go_backup(&cluster, |path| std::fs::write(path, &pointer))?;
+    for object in [BACKUP, "etcd.snapshot.LATEST"] {
+        cluster.set_etag(object)?;
     }
+    cluster.start_all()?;
+    let key = cluster.dir().join("backup.key").to_string();
+    for n in cluster.all() {
+        cluster.wait_for_reason(n, "ImportRequired")?;
+        cluster.ensure_off(n)?;
+        cluster.set_flags(n, &["--import", "--snapshot-key-file", &key]);
+    }
+    ensure!(cluster.logged_cluster_ids()?.is_empty(), "a node has started etcd");
+    cluster.start_all()?;
+    cluster.wait_healthy("after importing the Go e2d backup")?;
+    assert_fully_imported(&cluster)?;
+    let (cluster_ids, imported) = (cluster.logged_cluster_ids()?, cluster.snapshot_files(0)?);
+    let extensions: Vec<_> = imported.iter().filter_map(|path| path.extension()).collect();
+    let is_one_snapshot = extensions == ["check", "enc", "key", "manifest"];
+    ensure!(
+        cluster_ids.len() == 1 && is_one_snapshot,
+        "expected one cluster and one imported snapshot, found {cluster_ids:?} and {imported:?}"
+    );
+    cluster.wait_hashes_match()?;
+    cluster.finish(&log_gate())
 }

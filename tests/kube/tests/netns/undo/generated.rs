@@ -13,8 +13,8 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 const ROUNDS: usize = 12;
-const SMOKE_ROUNDS: usize = 3;
-const SMOKE_SEED: u64 = 1;
+const FIXED_ROUNDS: usize = 3;
+const FIXED_SEED: u64 = 1;
 /// Separates two bursts of the summary.
 const PAUSE: Duration = Duration::from_secs(7);
 const MAX_COMMANDS: usize = 4;
@@ -45,13 +45,9 @@ fn random_mistakes_are_undone_or_named() -> Result<()> {
     play_rounds("undo-generated", Random::from_environment()?, rounds)
 }
 
-mod smoke {
-    use super::*;
-
-    #[test]
-    fn a_few_random_mistakes_are_undone_or_named() -> Result<()> {
-        play_rounds("undo-generated-smoke", Random(SMOKE_SEED), SMOKE_ROUNDS)
-    }
+#[test]
+fn the_mistakes_of_a_fixed_seed_are_undone_or_named() -> Result<()> {
+    play_rounds("undo-generated-fixed", Random(FIXED_SEED), FIXED_ROUNDS)
 }
 
 fn play_rounds(test: &str, mut random: Random, rounds: usize) -> Result<()> {
