@@ -64,7 +64,7 @@ pub(super) const HABITS: &[Habit] = &[
         "use `--peer-cert`, `--peer-key` and `--ca-cert`",
     )
     .only_with("peer-cert"),
-    Habit::new(&["--auto-compaction-retention", "--auto-compaction-mode"], "use `--etcd-compaction`")
+    Habit::new(&["--auto-compaction-retention", "--auto-compaction-mode"], "use `--etcd-compaction`, with a unit such as `8h`; a bare number counts revisions")
         .only_with("etcd-compaction"),
     Habit::new(&["--election-timeout"], "use `--etcd-election-ms`").only_with("etcd-election-ms"),
     Habit::new(&["--heartbeat-interval"], "use `--etcd-heartbeat-ms`").only_with("etcd-heartbeat-ms"),

@@ -10,7 +10,7 @@ use e2d_etcd::launch::{Extra, ExtraError};
 const MANAGED_FLAG_HINTS: [(&str, &str); 19] = [
     ("advertise-client-urls", "use client-addr"),
     ("auto-compaction-mode", "use etcd-compaction"),
-    ("auto-compaction-retention", "use etcd-compaction"),
+    ("auto-compaction-retention", "use etcd-compaction, with a unit such as 8h; a bare number counts revisions"),
     ("cert-file", "use server-cert"),
     ("data-dir", "use data-dir itself, not etcd-arg"),
     ("election-timeout", "use etcd-election-ms"),

@@ -201,6 +201,14 @@ pub fn suspicious_values(raw: &RawConfig) -> Vec<Warning> {
         warnings.extend(suspicious::store_in_data_dir(&store, &data_dir));
     }
 
+    warnings.extend(overridden_store(raw, &entries));
+
+    let seeds = raw.raw_values(&keys::BOOTSTRAP_ADDRS.decl, &entries).ok().flatten().unwrap_or_default();
+    for own in [&keys::CLIENT_ADDR.decl, &keys::PEER_ADDR.decl] {
+        let Some(address) = text_of(own) else { continue };
+        warnings.extend(seeds.iter().find_map(|(seed, _)| suspicious::seed_with_etcd_port(seed, own, &address)));
+    }
+
     let is_set = |key: &'static Decl| matches!(raw.raw_values(key, &entries), Ok(Some(_)));
     if is_set(&keys::BOOTSTRAP_ADDRS.decl) && !is_set(&keys::REQUIRED_CLUSTER_SIZE.decl) {
         warnings.push(Warning {
@@ -209,6 +217,19 @@ pub fn suspicious_values(raw: &RawConfig) -> Vec<Warning> {
         });
     }
     warnings
+}
+
+/// Warns if a variable replaces the file's backup store. Unlike a flag, a leftover variable is easily overlooked.
+fn overridden_store(raw: &RawConfig, entries: &[Entry]) -> Option<Warning> {
+    let key = &keys::SNAPSHOT_URL.decl;
+    let (used, Origin::Variable(name)) = raw.raw_values(key, entries).ok()??.pop()? else { return None };
+    let entry = entries.iter().find(|entry| entry.key.name == key.name)?;
+
+    let is_same_store = entry.values.as_ref().is_ok_and(|values| values.contains(&used));
+    (!is_same_store).then(|| Warning {
+        message: format!("{} ({}) is ignored, because {name} is set", key.name, entry.origin),
+        hint: format!("unset {name} to use the file's backup store, or remove the setting from the file"),
+    })
 }
 
 /// Treats keys that only the command `owner` has as unknown: an error in the file, and a warning as a variable.

@@ -9,7 +9,11 @@ use super::store::enclosing_data_dir;
 use camino::Utf8Path;
 use e2d_terminal::stray;
 use std::ffi::{OsStr, OsString};
+use std::ops::RangeInclusive;
 use std::path::{Component, Path};
+
+/// Numbers that are more plausible as hours of history, up to 30 days, than as revisions.
+const LIKELY_HOURS: RangeInclusive<u32> = 1..=720;
 
 /// Checks one value of a key.
 pub(super) fn setting(key: &Decl, text: &str, origin: &Origin) -> Option<Warning> {
@@ -38,6 +42,14 @@ pub(super) fn setting(key: &Decl, text: &str, origin: &Origin) -> Option<Warning
                 display_value(key, text)
             ),
             hint: format!("for {count} months, write {}d", count * 30),
+        });
+    }
+
+    let is_compaction = key.name == keys::ETCD_COMPACTION.decl.name;
+    if is_compaction && let Some(count) = text.parse().ok().filter(|count| LIKELY_HOURS.contains(count)) {
+        return Some(Warning {
+            message: format!("{} = {} ({origin}) keeps only {count} revisions", key.name, display_value(key, text)),
+            hint: format!("for {count} hours, as etcd reads that number by default, write {count}h"),
         });
     }
 
@@ -81,6 +93,17 @@ pub(super) fn setting(key: &Decl, text: &str, origin: &Origin) -> Option<Warning
 fn months_as_minutes(retention: &str) -> Option<u32> {
     let count = retention.trim().strip_suffix('m')?.parse().ok()?;
     (2..=12).contains(&count).then_some(count)
+}
+
+/// Warns about a seed with the port of this node's `own` client or peer address. [`setting`] covers the default ports.
+pub(super) fn seed_with_etcd_port(seed: &str, own: &Decl, own_address: &str) -> Option<Warning> {
+    let port = |address: &str| address.rsplit_once(':')?.1.parse::<u16>().ok();
+    let shared = port(seed).filter(|shared| port(own_address) == Some(*shared) && ![2379, 2380].contains(shared))?;
+
+    Some(Warning {
+        message: format!("bootstrap-addrs has {seed}, but {shared} is etcd's port in {}", own.name),
+        hint: "list each node with the port of its --gossip-addr".into(),
+    })
 }
 
 /// Warns about a directory store that is lost with a data directory. The default store has a finding in the status.

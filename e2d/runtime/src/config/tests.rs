@@ -283,6 +283,41 @@ fn peers_without_a_cluster_size_are_a_warning() {
     assert_eq!(warnings(&[("bootstrap-addrs", "10.0.0.2"), ("required-cluster-size", "1")]), 0);
 }
 
+fn suspicious_messages(raw: &RawConfig) -> Vec<String> {
+    crate::config::suspicious_values(raw).into_iter().map(|warning| warning.message).collect()
+}
+
+#[test]
+fn a_compaction_that_looks_like_hours_is_a_warning() {
+    for (retention, warnings) in [("8", 1), ("720", 1), ("721", 0), ("8h", 0), ("off", 0)] {
+        assert_eq!(suspicious_messages(&flags(&[("etcd-compaction", retention)])).len(), warnings, "{retention}");
+    }
+}
+
+#[test]
+fn a_seed_with_this_nodes_peer_port_is_one_warning() {
+    let messages = |seeds, peer| {
+        suspicious_messages(&flags(&[("bootstrap-addrs", seeds), ("peer-addr", peer), ("required-cluster-size", "3")]))
+    };
+
+    let expected = "bootstrap-addrs has 10.0.0.2:3380, but 3380 is etcd's port in peer-addr";
+    assert_eq!(messages("10.0.0.2:3380,10.0.0.3:3380", ":3380"), [expected]);
+    assert_eq!(messages("10.0.0.2:2380", ":2380").len(), 1);
+    assert_eq!(messages("10.0.0.2:7980,10.0.0.3", ":3380").len(), 0);
+}
+
+#[test]
+fn a_variable_that_replaces_the_files_store_is_a_warning() {
+    const FILE: &str = "snapshot-url = \"s3://backups/file/\"";
+    let with_variable = |url| suspicious_messages(&raw_config(&[], &[("E2D_SNAPSHOT_URL", url)], FILE));
+    let with_flag = suspicious_messages(&raw_config(&[("snapshot-url", "s3://backups/flag/")], &[], FILE));
+
+    let [message] = with_variable("s3://backups/variable/").try_into().unwrap();
+    assert!(message.ends_with("is ignored, because E2D_SNAPSHOT_URL is set"), "{message}");
+    assert_eq!(with_variable("s3://backups/file/").len(), 0);
+    assert_eq!(with_flag.len(), 0);
+}
+
 #[test]
 fn an_unknown_variable_is_a_warning() {
     let draft = parse(&raw_config(&[], &[("E2D_SNAPSHOT_URLL", "x"), ("E2D_ZZZ", "x"), ("OTHER", "x")], "")).unwrap();

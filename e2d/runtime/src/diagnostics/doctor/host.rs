@@ -222,7 +222,8 @@ pub(super) async fn peers(checks: &mut Checks, config: &RunConfig, discovered: V
             checks.ok(&name, format!("TCP {all:?} open"));
         } else {
             let fix = if refused.contains(&peer.port()) {
-                "start e2d on that node; if it runs, check that its --host is this address"
+                "start e2d on that node; if it runs, check that its --host is this address, and that --bootstrap-addrs has \
+                 the port of its --gossip-addr"
             } else {
                 "run `e2d status` on that node; spares do not run etcd"
             };
