@@ -4,10 +4,12 @@ use super::KeyType;
 use crate::code::{Code, failure};
 use crate::exit::Failure;
 use crate::output;
-use camino::Utf8PathBuf;
+use camino::{Utf8DirEntry, Utf8PathBuf};
 use clap::{Args, ValueEnum};
+use e2d_pki::inspect::{Content, Verdict, inspect};
 use e2d_pki::{CaFiles, rotate};
 use jiff::Timestamp;
+use std::collections::BTreeSet;
 
 /// Arguments of `pki rotate`.
 #[derive(Debug, Clone, Args)]
@@ -66,8 +68,34 @@ impl RotateArgs {
             ),
         };
 
+        let trusted_before = self.trusted_neighbours(now);
         let changed = rotate::step(&files, step, self.key_type.into(), now).map_err(failure(Code::CaRotationFailed))?;
+        for path in trusted_before.difference(&self.trusted_neighbours(now)) {
+            output::note(&format!(
+                "warning: {path} is from the old CA; before you copy the bundle, reissue it with `e2d pki gencerts` or \
+                 `e2d pki issue`"
+            ));
+        }
+
         let state = if changed { "" } else { " (unchanged)" };
         output::print(&format!("{}: {done}{state}\nnext: {next}\n", self.ca_cert))
+    }
+
+    /// Returns the certificate files in the bundle's directory that verify against the bundle.
+    fn trusted_neighbours(&self, now: Timestamp) -> BTreeSet<Utf8PathBuf> {
+        let parent = self.ca_cert.parent().filter(|parent| !parent.as_str().is_empty());
+        let entries = parent.unwrap_or(".".into()).read_dir_utf8().into_iter().flatten().flatten();
+        let certificates = entries.map(Utf8DirEntry::into_path).filter(|path| path.extension() == Some("crt"));
+
+        // Each is inspected alone, because the directory may have another copy of the old CA.
+        let is_trusted = |path: &Utf8PathBuf| {
+            let inspection = inspect(&[path.clone(), self.ca_cert.clone()], now);
+            let report = inspection.files.iter().find(|report| report.path == *path);
+            let Some(Content::Certificates { certificates }) = report.map(|report| &report.content) else {
+                return false;
+            };
+            certificates.first().is_some_and(|leaf| matches!(leaf.verdict, Verdict::Trusted(_)))
+        };
+        certificates.filter(is_trusted).collect()
     }
 }

@@ -71,6 +71,26 @@ fn renew_keeps_certificates_that_are_not_due() {
 }
 
 #[test]
+fn dropping_a_ca_names_the_certificates_beside_it_that_were_not_reissued() {
+    let dir = with_ca();
+    let run = |line: &str| {
+        let output = pki(dir.path(), &line.split(' ').chain(["--key-type", "ecdsa"]).collect::<Vec<_>>());
+        assert_eq!(output.code, 0, "{output:#?}");
+        output.stderr
+    };
+    run("issue forgotten --common-name forgotten");
+    run("issue reissued --common-name reissued");
+    assert_eq!(run("rotate trust"), "");
+    assert_eq!(run("rotate issue"), "");
+    run("issue reissued --common-name reissued");
+
+    let warnings = run("rotate drop");
+
+    assert!(warnings.contains("forgotten.crt is from the old CA"), "{warnings}");
+    assert_eq!(warnings.matches("warning").count(), 1, "{warnings}");
+}
+
+#[test]
 fn init_never_overwrites_a_ca() {
     let dir = with_ca();
     let before = fs::read(dir.path().join("ca.key")).unwrap();
