@@ -145,11 +145,15 @@ fn is_refused_write(status: &Status) -> bool {
     admin::reason(status) == Some(RunCode::WritesNotAllowed.to_string().as_str())
 }
 
+pub(super) fn read_only_failure(command: &str) -> Failure {
+    let message = "the agent is read-only, because it runs without --allow-writes";
+    let hint = format!("restart the agent with --allow-writes, and run {command}");
+    Failure::boxed(Exit::Failed, message.into(), Some(hint)).reason(RunCode::WritesNotAllowed)
+}
+
 pub(super) fn failure(status: Status) -> Failure {
     if is_refused_write(&status) {
-        let hint = "restart the agent with --allow-writes, and run the command again";
-        return Failure::boxed(Exit::Failed, status.message().into(), Some(hint.into()))
-            .reason(RunCode::WritesNotAllowed);
+        return read_only_failure("the command again");
     }
 
     let (exit, hint) = match status.code() {

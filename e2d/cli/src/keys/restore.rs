@@ -142,7 +142,12 @@ impl RestoreArgs {
             None
         };
 
-        if next.is_some() && history.agent_epoch.is_some() && live.is_read_only().await {
+        if has_writes && history.agent_epoch.is_some() && live.is_read_only().await {
+            if self.yes {
+                // A relative time would select another revision after the restart.
+                let again = command(restored, self.policy, self.matching(history));
+                return Err(super::live::read_only_failure(&format!("`{again} --yes`")));
+            }
             note("warning: the agent is read-only; restart it with --allow-writes before you add --yes");
         }
         if let Some(undo) = &undo {

@@ -11,12 +11,13 @@ use crate::output::{note, print};
 use crate::snapshot::{Catalog, store_failure};
 use crate::{cluster_request, rpc};
 use e2d_backup::store::StoreError;
-use e2d_core::base::id::MemberId;
+use e2d_core::base::id::{MemberId, Revision};
 use e2d_core::decision::step::NewBranch;
 use e2d_core::protocol::branches;
 use e2d_core::state::branches::BranchId;
 use e2d_core::state::lineage::StoredMember;
 use e2d_runtime::config::SiteConfig;
+use e2d_runtime::proto::conventions::DaemonStatus as _;
 use e2d_runtime::proto::end_request::Will;
 use e2d_runtime::proto::{EndRequest, StatusReply};
 
@@ -54,6 +55,9 @@ pub(super) async fn restore(
     let turns_auth_off = auth::check(catalog, site, &source.listed.archive, args.allow_auth_rollback).await?;
     let socket = args.store.site.socket_path(site);
     let daemon_status = rpc::status(&socket).await?;
+    if daemon_status.daemon().is_agent() {
+        return Err(rpc::unsupported_by_agent(&export_hint(catalog, source.revision)));
+    }
 
     let request = EndRequest {
         will: Will::Restore.into(),
@@ -105,6 +109,22 @@ pub(super) async fn restore(
         return Ok(());
     }
     cluster_request::follow(&socket, Will::Restore, reply.seq, args.output, args.timeout).await
+}
+
+/// Says how to restore the selected point into an etcd that e2d does not run.
+fn export_hint(catalog: &Catalog, revision: Revision) -> String {
+    let history = match (catalog.store.selected_branch(), &catalog.scope) {
+        (Some(branch), _) => format!(" --branch {}", branch.0),
+        (None, Some(scope)) => format!(" --epoch {}", scope.epoch),
+        (None, None) => String::new(),
+    };
+    let point = format!("--revision {revision}{history}");
+
+    format!(
+        "nothing was changed; export that point with `e2d snapshot export {point} --to restore.db`, and restore the \
+         file with `etcdutl snapshot restore` (docs/runbooks/kubeadm-restore.md); for only some keys, use \
+         `e2d keys restore PREFIX --prefix {point}`"
+    )
 }
 
 /// Returns the branch that makes the selected history live, unless it is already.

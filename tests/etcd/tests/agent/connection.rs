@@ -215,6 +215,7 @@ mod slow {
         assert!(warns_in_preview(&cluster)?, "the preview hid that the agent is read-only");
         let refusal = format!("{:#}", restore(&cluster, "--yes").unwrap_err());
         assert!(refusal.contains("WritesNotAllowed"), "{refusal}");
+        assert!(refusal.contains(&format!("and run `e2d keys restore key --revision {revision}")), "{refusal}");
         assert_eq!(cluster.revision()?, revision + 1);
 
         cluster.stop_agent(1)?;

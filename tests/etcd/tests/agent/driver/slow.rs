@@ -42,6 +42,9 @@ fn only_the_writer_saves_snapshots_and_no_agent_changes_the_cluster() -> Result<
     ensure!(cluster.via_agent(1, &["snapshot", "save"])?["revision"] == revision);
     check_refusal(&cluster, 2, &["snapshot", "save"], "the writer, agent1")?;
 
+    let export = format!("`e2d snapshot export --revision {revision} --epoch 1 --to restore.db`");
+    check_refusal(&cluster, 1, &["restore", "--revision", &revision.to_string(), "--cluster", "--yes"], &export)?;
+
     for command in [
         "pause --yes",
         "resume",
