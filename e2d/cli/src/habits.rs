@@ -84,7 +84,8 @@ pub(super) const HABITS: &[Habit] = &[
         "set the variables AWS_ENDPOINT_URL, AWS_REGION and AWS_CA_BUNDLE",
     ),
     Habit::new(&["--s3-bucket", "--bucket"], "use `--snapshot-url s3://BUCKET/PREFIX/`").only_with("snapshot-url"),
-    Habit::new(&["--prefix"], "for several keys, use `e2d keys list` or `e2d keys log`").only_with("revision"),
+    Habit::new(&["--prefix"], "leave this flag out: the argument is always a prefix").only_with("values"),
+    Habit::new(&["--prefix"], "for several keys, use `e2d keys list PREFIX --values`").only_with("revision"),
     Habit::new(&["--cluster"], "leave this flag out; `--help` says which members the command covers"),
     Habit::new(
         &["--once", "--oneshot", "--schedule", "--cron"],

@@ -38,7 +38,7 @@ use super::exit::Failure;
 use super::output::{Format, print};
 use super::rpc;
 use super::site::{SiteArgs, append_flags, given_flags, is_store_named};
-use camino::Utf8PathBuf;
+use camino::{Utf8Path, Utf8PathBuf};
 use catalog::Item;
 use clap::Args;
 use e2d_backup::choice::Trust;
@@ -53,6 +53,7 @@ use e2d_terminal::conventions::Flags as _;
 use local_etcd::beside_local_etcd;
 use policy::Policy;
 use std::ffi::OsString;
+use std::io::Read as _;
 use std::str::FromStr;
 use tokio::signal::unix::{SignalKind, signal};
 
@@ -209,7 +210,8 @@ const FILE_ADVICE: &str = "\n  to write a file, use `e2d snapshot export --to FI
     \n  to restore a file into a directory, use `etcdutl snapshot restore FILE --data-dir DIR`\
     \n  to start a cluster from a file, use `e2d snapshot import FILE` on an empty backup store";
 
-const OBJECT_ADVICE: &str = "\n  this file is from a backup store, and etcdutl cannot read it\
+const OBJECT_ADVICE: &str = "\n  this file is compressed, as in a backup store, and etcdutl cannot read it\
+    \n  for a file that etcdutl reads, use `e2d snapshot export --to FILE`\
     \n  to use it in its store, pass the ID that `e2d snapshot list` shows\
     \n  to start a cluster from the file alone, use `e2d snapshot import FILE` on an empty backup store";
 
@@ -226,7 +228,7 @@ impl FromStr for SnapshotRef {
         }
 
         let is_path = text.contains(['.', '/']);
-        let is_stored_object = text.contains(".db.zst");
+        let is_stored_object = text.contains(".db.zst") || (is_path && is_zstd_file(text.into()));
         let advice = match (is_stored_object, is_path) {
             (true, _) => OBJECT_ADVICE,
             (false, true) => FILE_ADVICE,
@@ -234,6 +236,15 @@ impl FromStr for SnapshotRef {
         };
         Err(format!("expected `latest`, or the first 6 to 64 hexadecimal digits of a snapshot ID{advice}"))
     }
+}
+
+/// Opens only a regular file, because a pipe could block.
+fn is_zstd_file(path: &Utf8Path) -> bool {
+    const MAGIC: [u8; 4] = [0x28, 0xb5, 0x2f, 0xfd];
+
+    let mut start = [0; MAGIC.len()];
+    let is_read = path.is_file() && fs_err::File::open(path).and_then(|mut file| file.read_exact(&mut start)).is_ok();
+    is_read && start == MAGIC
 }
 
 /// Arguments of `snapshot`.

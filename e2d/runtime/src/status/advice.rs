@@ -9,9 +9,16 @@ use e2d_core::base::quorum;
 use e2d_core::decision::reason::Reason;
 use e2d_core::decision::wait::{Blocked, Wait};
 use e2d_core::observe::World;
-use e2d_core::state::lineage::{LineageState, StoredMember};
+use e2d_core::state::lineage::{ClaimKind, Lineage, LineageState, StoredMember};
 use e2d_core::state::node_details::BootstrapVeto;
 use std::collections::BTreeSet;
+
+/// Returns whether no node in view has got beyond the claim of a new, empty cluster.
+fn saw_only_a_bootstrap(world: &World) -> bool {
+    let is_bootstrap = |known: &Lineage| known.state == LineageState::Forming && known.claim.kind == ClaimKind::Birth;
+    let has_data = world.state.ran || world.peer_states().any(|(_, peer)| peer.has_data);
+    world.lineage().is_some_and(is_bootstrap) && !has_data
+}
 
 /// Lists the advice for all current waits.
 pub(super) fn advice(world: &World, blocked: &[Blocked], replica_url: &str) -> Vec<String> {
@@ -99,6 +106,12 @@ fn remedies(world: &World, wait: &Wait) -> Vec<String> {
                 format!("if there is none, start all nodes on empty data directories with `--lineage {}`", own.lineage),
             ]
         }
+        Reason::LineageVanished if saw_only_a_bootstrap(world) => vec![
+            "this node saw a cluster begin in another backup store, or in one that was emptied since; if that cluster \
+             has served, set --snapshot-url back to its store"
+                .into(),
+            "if it has never served, stop all nodes, empty their data directories, and start them again".into(),
+        ],
         Reason::LineageVanished => {
             let mut lines = one("start a node that still has its disk; it rewrites the lineage object automatically, \
                 or on `e2d recover` or `e2d resume`");

@@ -20,7 +20,9 @@ pub fn of(error: &StoreError) -> Option<&'static str> {
         Some(rustls::Error::InvalidCertificate(rustls::CertificateError::UnknownIssuer)) => {
             Some("set AWS_CA_BUNDLE to a file with the CA certificate of the S3 server")
         }
-        Some(rustls::Error::InvalidMessage(_)) => Some("if the S3 server has no TLS, use http:// in AWS_ENDPOINT_URL"),
+        Some(rustls::Error::InvalidMessage(_)) => Some(
+            "if the S3 server has no TLS, use http:// in AWS_ENDPOINT_URL, or in AWS_ENDPOINT_URL_S3, which overrides it",
+        ),
         _ => e2d_aws::remedy(error),
     }
 }

@@ -62,7 +62,12 @@ pub(crate) async fn wait_until_free(network: &Network) -> Result<(), Failure> {
                 let hint = if error.source.kind() == ErrorKind::AddrNotAvailable {
                     format!("this machine does not have that address; {}", listener.fix_for_missing_address(network))
                 } else {
-                    format!("check that no other etcd is running, or change {}", listener.flag)
+                    format!(
+                        "check that no other etcd is running, or change {}; `e2d run` starts its own etcd, without the \
+                         other one's data: to back that one up, use `e2d agent`, and to move its data, run \
+                         `e2d snapshot import` before the first start",
+                        listener.flag
+                    )
                 };
                 return Err(Failure::with_hint(Exit::TryAgain, error, hint).reason(Code::ListenFailed));
             }

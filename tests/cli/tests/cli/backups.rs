@@ -341,3 +341,14 @@ fn prune_requires_confirmation_and_a_lineage_object() {
         "{done:#}"
     );
 }
+
+#[test]
+fn a_renamed_object_of_a_store_is_not_sent_to_etcdutl() {
+    let dir = scratch();
+    fs::write(dir.path().join("snapshot.db"), [0x28, 0xb5, 0x2f, 0xfd, 0]).unwrap();
+
+    let output = Run::new(dir.path(), ["snapshot", "verify", "snapshot.db"]).output();
+
+    assert!(output.stderr.contains("etcdutl cannot read it"), "{output:#?}");
+    assert!(!output.stderr.contains("etcdutl snapshot"), "{output:#?}");
+}

@@ -205,7 +205,10 @@ pub(crate) fn on_removed(world: &World, own_membership: &Membership) -> Verdict 
         Err(verdict) => verdict,
         Ok(Some(node)) => retire(
             world,
-            format!("member {} was removed from the cluster; resyncing from node {node}", own_membership.member),
+            format!(
+                "member {} was removed from the cluster; resyncing from node {node} (`e2d drain` takes a node out for good)",
+                own_membership.member
+            ),
         ),
         Ok(None) => Verdict::Wait(Reason::RemovedAndAlone(own_membership.member)),
     }

@@ -106,7 +106,8 @@ pub(super) fn certificates(
 ) {
     const NAME: &str = "certificates";
     const REISSUE: &str = "reissue that peer certificate from the cluster's CA with `e2d pki gencerts --hosts`, \
-        listing every address that its node listens on or connects from";
+        listing every address that its node listens on or connects from; if that node has another CA file, also copy \
+        the cluster's there";
 
     // etcd rejects a peer that connects from an address that is not a SAN of its certificate.
     let gossip_peers = status.iter().flat_map(|reply| &reply.peers);
