@@ -206,7 +206,7 @@ pub(crate) fn on_removed(world: &World, own_membership: &Membership) -> Verdict 
         Ok(Some(node)) => retire(
             world,
             format!(
-                "member {} was removed from the cluster; resyncing from node {node} (`e2d drain` takes a node out for good)",
+                "member {} was removed from the cluster; resyncing from node {node} (`e2d drain` removes a node permanently)",
                 own_membership.member
             ),
         ),

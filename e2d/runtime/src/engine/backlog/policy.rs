@@ -123,7 +123,7 @@ mod tests {
 
     #[test]
     fn the_deltas_wait_until_a_burst_ends_or_has_lasted_a_minute() {
-        // The seconds waited, the bytes of the last second, and whether to go on waiting.
+        // The seconds waited, the bytes of the last second, and whether to keep waiting.
         let cases = [
             (0, None, true),
             (1, Some(BURST_RATE + 1), true),
