@@ -57,6 +57,8 @@ pub fn remedy(error: &StoreError) -> Option<&'static str> {
 
     match response.code.as_str() {
         "NoSuchBucket" => Some("create the bucket, or correct its name or AWS_ENDPOINT_URL"),
+        // Only a listing fails with this code, when the server takes the second bucket name in the path for a key.
+        "NoSuchKey" => Some("remove the bucket's name from AWS_ENDPOINT_URL or AWS_ENDPOINT_URL_S3"),
         "SignatureDoesNotMatch" => Some("check the secret key, such as AWS_SECRET_ACCESS_KEY"),
         // The second is versitygw's.
         "InvalidAccessKeyId" | "XAdminUserNotFound" => {
@@ -119,6 +121,7 @@ where
     };
 
     match (status, code.as_str()) {
+        (404, "NoSuchKey") if [LIST, LIST_VERSIONS].contains(&iam_action) => StoreError::Malformed { object, source },
         // A conditional write found that the object has been created, changed or deleted.
         (412, _) | (404, "NoSuchKey") => StoreError::Conflict { object },
         // versitygw answers an unknown access key with 404.
@@ -164,6 +167,7 @@ mod tests {
     fn an_error_code_leads_to_the_setting_at_fault() {
         for (code, setting) in [
             ("NoSuchBucket", "AWS_ENDPOINT_URL"),
+            ("NoSuchKey", "AWS_ENDPOINT_URL_S3"),
             ("SignatureDoesNotMatch", "AWS_SECRET_ACCESS_KEY"),
             ("InvalidAccessKeyId", "AWS_ACCESS_KEY_ID"),
             ("PermanentRedirect", "AWS_REGION"),

@@ -68,13 +68,16 @@ fn failure_message(operation: &str, error: &StoreError, advice: &str) -> String 
 async fn read(store: &S3Store) -> Result<Option<Configuration>, StoreError> {
     match store.send(|s3| s3.get_bucket_lifecycle_configuration().bucket(&store.bucket.name).send()).await {
         Ok(found) => Ok(Some(found)),
-        // S3's code for a bucket without rules is `NoSuchLifecycleConfiguration`. Garage sends none.
-        Err(error) if status(&error) == Some(404) && error.code() != Some("NoSuchBucket") => {
-            Ok(Some(Configuration::builder().build()))
-        }
+        Err(error) if means_no_rules(status(&error), error.code()) => Ok(Some(Configuration::builder().build())),
         Err(error) if status(&error) == Some(501) => Ok(None),
         Err(error) => Err(read_error(READ, store.url(""), error)),
     }
+}
+
+/// Garage sends no body, for which the SDK reports `NotFound`. Other codes with this status mean a missing bucket or, on
+/// versitygw, an unknown access key.
+fn means_no_rules(status: Option<u16>, code: Option<&str>) -> bool {
+    status == Some(404) && matches!(code, None | Some("NotFound" | "NoSuchLifecycleConfiguration"))
 }
 
 /// Returns the shortest time for which a rule keeps the old versions of backups, if the rules can be read.

@@ -195,13 +195,18 @@ async fn a_server_without_lifecycle_rules_gives_an_empty_report() -> Result<()> 
 }
 
 #[tokio::test]
-async fn not_found_means_no_rules_unless_the_bucket_is_missing() -> Result<()> {
+async fn not_found_means_no_rules_unless_it_has_another_cause() -> Result<()> {
     let server = Proxy::mock()?;
     let check = async || anyhow::Ok(store(server.endpoint(), "one")?.lifecycle_rules(RuleMode::Check).await);
     ensure!(check().await? == RuleReport::default());
 
-    server.set_handler(|_| ProxyAction::Respond(404, &[], "<Error><Code>NoSuchBucket</Code></Error>"));
-    ensure!(check().await?.unreadable.is_some_and(|why| why.contains("NoSuchBucket")));
+    for (code, body) in [
+        ("NoSuchBucket", "<Error><Code>NoSuchBucket</Code></Error>"),
+        ("XAdminUserNotFound", "<Error><Code>XAdminUserNotFound</Code></Error>"),
+    ] {
+        server.set_handler(move |_| ProxyAction::Respond(404, &[], body));
+        ensure!(check().await?.unreadable.is_some_and(|why| why.contains(code)), "{code}");
+    }
     Ok(())
 }
 
