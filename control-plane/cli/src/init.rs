@@ -62,6 +62,9 @@ pub struct InitArgs {
     service_cidr: IpNet,
 }
 
+const EXISTS_HINT: &str = "to change that cluster, edit the file, where --allow is `api_access_cidrs`, and run \
+    `control-plane plan`; for another cluster, pass another path with --file";
+
 /// The AWS CLI reads this variable too, after `AWS_REGION`.
 fn default_region() -> String {
     let variable = std::env::var("AWS_DEFAULT_REGION").ok().filter(|region| !region.is_empty());
@@ -71,15 +74,15 @@ fn default_region() -> String {
 impl InitArgs {
     pub(super) fn run(self) -> Result<(), Failure> {
         let (path, text) = (&self.file, self.starter());
-        let (file, _) =
+        let (file, warnings) =
             cluster::from_text(&text, "the cluster file for these flags".into()).map_err(cluster_file_failure)?;
         file.clusters.iter().try_for_each(|cluster| file.stack(cluster).map(drop)).map_err(failure)?;
         durable::create(path, text.as_bytes(), 0o644, None).map_err(|error| {
-            let (code, message) = match error.kind() {
-                ErrorKind::AlreadyExists => (Code::ClusterFileExists, format!("{path} already exists")),
-                _ => (Code::SystemError, format!("cannot write {path}: {error}")),
+            let (code, message, hint) = match error.kind() {
+                ErrorKind::AlreadyExists => (Code::ClusterFileExists, format!("{path} already exists"), EXISTS_HINT),
+                _ => (Code::SystemError, format!("cannot write {path}: {error}"), "pass another path with --file"),
             };
-            Failure::failed_with_hint(Coded::new(code, message), "pass another path with --file").reason(code)
+            Failure::failed_with_hint(Coded::new(code, message), hint).reason(code)
         })?;
         let edit =
             if self.subnet_ids.is_empty() && self.allow.is_empty() { "set `subnet_ids` in it, then " } else { "" };
@@ -92,6 +95,7 @@ impl InitArgs {
         if let Some(remark) = self.access_remark() {
             progress::line(remark);
         }
+        super::cluster_file::warn(path, &warnings);
 
         // In an unknown region, the file needs a field that has no flag.
         for error in file.clusters.iter().filter_map(|cluster| render_addons(&file, cluster).err()) {

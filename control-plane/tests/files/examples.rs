@@ -103,6 +103,15 @@ fn init_takes_the_region_in_the_order_of_the_aws_cli() {
 }
 
 #[test]
+fn init_warns_about_a_service_range_in_the_default_vpc() {
+    for (range, overlaps) in [("172.31.0.0/16", true), ("172.31.8.0/24", true), ("172.30.0.0/16", false)] {
+        let note = Workspace::new().run(&format!("init --allow 203.0.113.7 --service-cidr {range}"), 0).stderr;
+
+        assert_eq!(note.contains("service_cidr overlaps the default VPC"), overlaps, "{range}: {note}");
+    }
+}
+
+#[test]
 fn the_version_includes_the_commit() {
     let workspace = Workspace::new();
     let json: Value = serde_json::from_str(&workspace.run("version --output json", 0).stdout).unwrap();

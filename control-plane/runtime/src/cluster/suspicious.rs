@@ -7,9 +7,13 @@ use super::check::is_url;
 use super::{Cluster, ClusterFile, ssh_key};
 use crate::cluster::machine::{is_label_key, is_label_part};
 use e2d_terminal::stray::{self, Stray};
+use ipnet::{IpNet, Ipv4Net};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
+use std::net::Ipv4Addr;
 
+/// AWS gives every default VPC this range.
+const DEFAULT_VPC: IpNet = IpNet::V4(Ipv4Net::new_assert(Ipv4Addr::new(172, 31, 0, 0), 16));
 /// Fields that may hold any text.
 const FREE_TEXT: [&str; 7] = [
     "annotations",
@@ -40,6 +44,7 @@ pub(super) fn warnings(file: &ClusterFile) -> Vec<String> {
         let path = format!("clusters[{index}]");
         warnings.cluster(&path, cluster);
         warnings.addon_switches(&path, cluster);
+        warnings.service_range(&path, file, cluster);
     }
     let components = file.clusters.iter().flat_map(super::components::warnings);
     warnings.0.into_iter().map(|(path, problem)| format!("{path} {problem}")).chain(components).collect()
@@ -162,6 +167,18 @@ impl Warnings {
             if roles.iter().any(|role| role.is_empty() || role.contains(' ')) {
                 self.add(&format!("{path}.addons.pod_iam_roles.{namespace}"), "needs one ARN or glob per list item");
             }
+        }
+    }
+
+    /// The range of any other VPC is known only to AWS, so `plan` checks that.
+    fn service_range(&mut self, path: &str, file: &ClusterFile, cluster: &Cluster) {
+        let services = cluster.service_cidr;
+        let overlaps = DEFAULT_VPC.contains(&services) || services.contains(&DEFAULT_VPC);
+
+        if file.vpc_id.as_deref() == Some("default") && overlaps {
+            let problem =
+                format!("overlaps the default VPC, {DEFAULT_VPC}; use a range outside it, such as 10.96.0.0/16");
+            self.add(&format!("{path}.service_cidr"), problem);
         }
     }
 
