@@ -3,6 +3,7 @@
 mod backups;
 mod details;
 mod etcd;
+mod grace;
 mod hashes;
 mod holds;
 mod logging;

@@ -1,6 +1,7 @@
 //! Writes the decision log, and logs waits when they change.
 
 use super::Reconciler;
+use super::grace::Grace;
 use crate::code::Code;
 use crate::node::journal::{Entry, Journal, Topic};
 use crate::proto::StatusReply;
@@ -17,8 +18,11 @@ pub(super) struct DecisionLog {
     journal: Journal,
     notes: Notes,
     stall: StallTimer,
-    /// The plan that was last logged.
+    grace: Grace,
+    /// The plan that was last written to the decision log.
     last_plan: Vec<(&'static str, Summary)>,
+    /// The plan that was last written to the daemon's log, which lacks the waits in their grace period.
+    last_logged: Vec<(&'static str, Summary)>,
     /// Whether the last write failed.
     is_failing: bool,
 }
@@ -29,7 +33,9 @@ impl DecisionLog {
             journal: Journal::new(state_dir),
             notes: Notes::default(),
             stall: StallTimer::default(),
+            grace: Grace::default(),
             last_plan: Vec::new(),
+            last_logged: Vec::new(),
             is_failing: false,
         }
     }
@@ -94,6 +100,22 @@ impl Reconciler {
 
     /// Logs the plan's waits if its summary has changed.
     pub(super) fn log_waits(&mut self, report: &Report, blocked: &[Blocked]) {
+        self.record_waits(report, blocked);
+
+        let worth_logging = self.log.grace.filter(blocked, self.world.now);
+        let plan = summarize(report, &worth_logging);
+        if plan == self.log.last_logged {
+            return;
+        }
+
+        self.log.last_logged = plan;
+        for Blocked { decision, wait, .. } in &worth_logging {
+            tracing::info!(waits = format!("{decision}: {wait}"), reason = %wait.code(), "waiting");
+        }
+    }
+
+    /// Writes the plan's waits to the decision log if its summary has changed.
+    fn record_waits(&mut self, report: &Report, blocked: &[Blocked]) {
         let plan = summarize(report, blocked);
         let has_changed = plan != self.log.last_plan;
         for note in self.log.notes.next(&self.world, blocked, has_changed) {
@@ -107,10 +129,8 @@ impl Reconciler {
         self.log.last_plan = plan;
         tracing::debug!(plan = %report, "plan");
         for Blocked { decision, wait, .. } in blocked {
-            let (code, message) = (wait.code(), wait.to_string());
-            tracing::info!(waits = format!("{decision}: {message}"), reason = %code, "waiting");
             let topic = Topic::of_wait(&self.world, &wait.released());
-            self.record_with_topic(topic, decision, message, "waits".to_owned(), Some(code));
+            self.record_with_topic(topic, decision, wait.to_string(), "waits".to_owned(), Some(wait.code()));
         }
     }
 }
