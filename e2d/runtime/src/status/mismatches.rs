@@ -56,6 +56,21 @@ pub(super) fn added_voter(listed: &[Member], stored: &[MemberId]) -> Option<Stri
     Some(format!("{cause}; `e2d recover` rebuilds the cluster without an added member, and `e2d resize` adds members"))
 }
 
+/// Explains a lack of quorum after TLS was turned on or off. etcd goes on using the URLs in its member list.
+pub(crate) fn changed_scheme(own_url: &str, stored_url: &str) -> Option<String> {
+    let uses_tls = |url: &str| url.starts_with("https://");
+    let (now, before) = match (uses_tls(own_url), uses_tls(stored_url)) {
+        (true, false) => ("on", "without"),
+        (false, true) => ("off", "with"),
+        _ => return None,
+    };
+
+    Some(format!(
+        "TLS is now {now}, but the other members reach this one at {stored_url}; restart the nodes {before} TLS, and \
+         then follow docs/e2d/certificates.md#turn-tls-on-or-off"
+    ))
+}
+
 /// Points to the peer port if a majority runs etcd and none serves. Call it once the local etcd has had time to start.
 pub(crate) fn unconnected_members(size: usize, peers: &[&NodeState], peer_port: u16) -> Option<String> {
     let running = 1 + peers.iter().filter(|peer| peer.etcd != EtcdState::Stopped).count();
@@ -129,6 +144,16 @@ mod tests {
     #[test]
     fn a_single_member_without_quorum_is_told_about_member_add() {
         assert!(added_voter(&[], &[MemberId(1)]).unwrap().contains("`etcdctl member add`"));
+    }
+
+    #[test]
+    fn a_change_of_scheme_is_named_but_a_change_of_address_is_not() {
+        let (plain, secure) = ("http://10.0.0.1:2380", "https://10.0.0.1:2380");
+
+        assert!(changed_scheme(secure, plain).unwrap().contains("restart the nodes without TLS"));
+        assert!(changed_scheme(plain, secure).unwrap().contains("restart the nodes with TLS"));
+        assert_eq!(changed_scheme(secure, "https://10.0.0.2:2380"), None);
+        assert_eq!(changed_scheme(plain, plain), None);
     }
 
     #[test]

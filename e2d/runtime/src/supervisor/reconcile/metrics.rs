@@ -177,6 +177,11 @@ impl Reconciler {
             return None;
         }
 
+        let stored = self.world.lineage().zip(self.world.node()).and_then(|(known, node)| known.stored_member(node));
+        if let Some(advice) = stored.and_then(|me| mismatches::changed_scheme(&self.world.me.peer_url, &me.peer_url)) {
+            return Some(advice);
+        }
+
         let peers: Vec<_> = self.world.peer_states().map(|(_, state)| state).collect();
         mismatches::unconnected_members(self.world.size(), &peers, self.context.config.network.peer().port())
     }
