@@ -82,7 +82,10 @@ pub fn explain(mut error: clap::Error, mut root: Command, arguments: &[OsString]
         ErrorKind::UnknownArgument => "VALUE".to_owned(),
         _ => path.join(" "),
     };
-    let Some(habit) = habits.iter().chain(SHARED).find(|habit| habit.applies(&typed, command)) else {
+    let habit = habits.iter().chain(SHARED).find(|habit| habit.applies(&typed, command));
+    let lacks_command = path.len() == 1;
+    let tip = habit.map(|habit| habit.tip.to_owned());
+    let Some(tip) = tip.or_else(|| missing_command_tip(&root, &unknown).filter(|_| lacks_command)) else {
         drop_unsafe_guesses(&mut error, command, &unknown);
         return error;
     };
@@ -92,8 +95,18 @@ pub fn explain(mut error: clap::Error, mut root: Command, arguments: &[OsString]
     }
     // clap's usage line includes the flag that it guessed.
     error.insert(ContextKind::Usage, ContextValue::StyledStr(command.clone().render_usage()));
-    error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![habit.tip.into()]));
+    error.insert(ContextKind::Suggested, ContextValue::StyledStrs(vec![tip.into()]));
     error
+}
+
+/// Recognizes a flag of the program's first command. Only that one is suggested, because others may change something.
+fn missing_command_tip(root: &Command, unknown: &str) -> Option<String> {
+    let first = root.get_subcommands().next()?;
+    let flag = unknown.strip_prefix("--")?;
+
+    let has_flag = first.get_arguments().any(|argument| argument.get_long() == Some(flag));
+    has_flag
+        .then(|| format!("name a command before its flags, as in `{} {} {unknown}`", root.get_name(), first.get_name()))
 }
 
 /// The error lists all values anyway, and a wrong one can select something else to change.

@@ -196,7 +196,12 @@ impl IssueArgs {
             Some(Hosts(hosts)) => leaf.with_hosts(hosts),
             None => leaf,
         };
-        self.issuer.issue(&[leaf], now)
+        self.issuer.issue(&[leaf], now)?;
+
+        if self.hosts.is_some() && !self.client {
+            output::note("--hosts makes this a server's certificate; for a client, omit --hosts or add --client");
+        }
+        Ok(())
     }
 }
 

@@ -11,7 +11,7 @@ use crate::output::{note, print};
 use crate::snapshot::{Catalog, store_failure};
 use crate::{cluster_request, rpc};
 use e2d_backup::store::StoreError;
-use e2d_core::base::id::{MemberId, Revision};
+use e2d_core::base::id::{Epoch, MemberId, Revision};
 use e2d_core::decision::step::NewBranch;
 use e2d_core::protocol::branches;
 use e2d_core::state::branches::BranchId;
@@ -57,6 +57,16 @@ pub(super) async fn restore(
     let daemon_status = rpc::status(&socket).await?;
     if daemon_status.daemon().is_agent() {
         return Err(rpc::unsupported_by_agent(&export_hint(catalog, source.revision)));
+    }
+
+    let is_same_epoch = source.listed.archive.manifest.epoch == lineage.epoch;
+    let is_live_history = catalog.store.selected_branch().is_none();
+    if is_same_epoch && is_live_history && daemon_status.serves && daemon_status.revision == source.revision.0 {
+        note(&format!(
+            "the cluster is at revision {} now, so this restore undoes no write; for an earlier state, pass --at, \
+             --revision or a snapshot ID",
+            source.revision
+        ));
     }
 
     let request = EndRequest {
@@ -113,18 +123,23 @@ pub(super) async fn restore(
 
 /// Says how to restore the selected point into an etcd that e2d does not run.
 fn export_hint(catalog: &Catalog, revision: Revision) -> String {
-    let history = match (catalog.store.selected_branch(), &catalog.scope) {
-        (Some(branch), _) => format!(" --branch {}", branch.0),
-        (None, Some(scope)) => format!(" --epoch {}", scope.epoch),
-        (None, None) => String::new(),
-    };
-    let point = format!("--revision {revision}{history}");
+    let epoch = catalog.scope.as_ref().map(|scope| scope.epoch);
+    let point = point_flags(revision, catalog.store.selected_branch(), epoch);
 
     format!(
         "nothing was changed; export that point with `e2d snapshot export {point} --to restore.db`, and restore the \
          file with `etcdutl snapshot restore` (docs/runbooks/kubeadm-restore.md); for only some keys, use \
          `e2d keys restore PREFIX --prefix {point}`"
     )
+}
+
+/// Returns the flags that select the same point again. A branch belongs to one epoch, so it needs no `--epoch`.
+fn point_flags(revision: Revision, branch: Option<BranchId>, epoch: Option<Epoch>) -> String {
+    match (branch, epoch) {
+        (Some(branch), _) => format!("--revision {revision} --branch {}", branch.0),
+        (None, Some(epoch)) => format!("--revision {revision} --epoch {epoch}"),
+        (None, None) => format!("--revision {revision}"),
+    }
 }
 
 /// Returns the branch that makes the selected history live, unless it is already.
@@ -158,4 +173,23 @@ fn describe(member: &StoredMember, reply: &StatusReply) -> String {
         }
     };
     format!("member {} at {}; {state}", member.member, member.peer_url)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_hint_selects_the_same_history_as_the_refused_command() {
+        let cases = [
+            (Some(BranchId(3)), Some(Epoch(2)), "--revision 7 --branch 3"),
+            (Some(BranchId(3)), None, "--revision 7 --branch 3"),
+            (None, Some(Epoch(2)), "--revision 7 --epoch 2"),
+            (None, None, "--revision 7"),
+        ];
+
+        for (branch, epoch, expected) in cases {
+            assert_eq!(point_flags(Revision(7), branch, epoch), expected);
+        }
+    }
 }

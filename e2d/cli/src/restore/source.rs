@@ -217,13 +217,22 @@ impl Selector {
                 (Some(revision), _) => SourceError::Revision { store: store(), revision },
                 (None, at) => SourceError::Instant { store: store(), at: at.unwrap_or_default().min(Timestamp::now()) },
             };
-            let hint = "choose a later point; `e2d snapshot list` shows the available snapshots";
+            let hint = later_point_hint(&catalog.contents);
             return Err(catalog.explain(Failure::failed_with_hint(error, hint)).reason(Code::RestorePointUnavailable));
         }
         let chosen =
             catalog.newest_including_discarded(&Contents { archives: snapshots, ..Contents::default() })?.archive.id;
         catalog.find_good(&SnapshotRef::Prefix(chosen.to_string()))
     }
+}
+
+/// Names the first point by its revision, because the times of `snapshot list` are rounded down.
+fn later_point_hint(contents: &Contents) -> String {
+    let verified = contents.archives.iter().filter(|listed| listed.verified.is_some());
+    let first = verified.map(ListedSnapshot::revision).min();
+    let example = first.map_or_default(|revision| format!(", such as the earliest, `--revision {revision}`"));
+
+    format!("choose a later point{example}; `e2d snapshot list` shows the available snapshots")
 }
 
 /// Lists a lineage's restorable snapshots and the deltas that matter for `at`, in the order in which they were written.

@@ -134,6 +134,9 @@ pub(super) fn list(catalog: &Catalog, format: Format) -> Result<String, Failure>
     if let Some(advice) = &catalog.why_empty {
         note(advice);
     }
+    if let Some(advice) = contents.unreadable.iter().find_map(super::catalog::missing_key_advice) {
+        note(&format!("for an unreadable row: {advice}"));
+    }
 
     let named = |name: &dyn std::fmt::Display, reason: &str| format!("{name}: {reason}");
     // Damaged snapshots with a readable manifest already have a row.

@@ -24,6 +24,8 @@ const CHUNK_TIMEOUT: Duration = Duration::from_secs(30);
 enum SaveError {
     #[error("cannot get a snapshot from the local etcd")]
     Etcd(#[from] CallError),
+    #[error("the destination is a URL, and not a local file")]
+    Url,
     #[error("cannot write the snapshot file")]
     File(#[from] io::Error),
     #[error("the snapshot failed verification")]
@@ -49,6 +51,7 @@ pub(super) async fn save(site: &SiteConfig, path: &Utf8Path, format: Format) -> 
                 "no e2d has run in this --data-dir; for any other etcd, use `etcdctl snapshot save` or `e2d agent`",
             ),
             SaveError::Etcd(_) => (Exit::TryAgain, "check --data-dir, and that `e2d status` shows a running etcd"),
+            SaveError::Url => (Exit::Failed, "name a local file, or omit it to save to the cluster's backup store"),
             SaveError::File(_) => (Exit::Failed, "name a file in a writable directory with enough free space"),
             SaveError::Database(_) => (Exit::Failed, "take the snapshot on another member"),
         };
@@ -67,6 +70,10 @@ pub(super) async fn save(site: &SiteConfig, path: &Utf8Path, format: Format) -> 
 
 /// Replaces `path` atomically with a verified snapshot of mode 0600.
 async fn write(site: &SiteConfig, path: &Utf8Path) -> Result<Facts, SaveError> {
+    if path.as_str().contains("://") {
+        return Err(SaveError::Url);
+    }
+
     let path = camino::absolute_utf8(path)?;
     // The rename would replace a device or a link, such as /dev/stdout.
     if path.symlink_metadata().is_ok_and(|existing| !existing.is_file()) {

@@ -187,7 +187,10 @@ impl ConfigError {
                 (`e2d pki init` and `e2d pki gencerts` create them), listen on 127.0.0.1, or allow unauthenticated \
                 access with --insecure"
                 .into(),
-            Self::IncompleteKeys { .. } => "set all of them or none; `e2d pki gencerts` issues certificates".into(),
+            Self::IncompleteKeys { .. } => "TLS is always mutual, so set all of them or none; `e2d pki gencerts` \
+                issues certificates for the node and a client, and `(umask 077; openssl rand -base64 32 >gossip.key)` \
+                makes a gossip key for all nodes"
+                .into(),
             Self::HalfKey { .. } => "set both, or neither to use the AWS default credential chain".into(),
             Self::NoArchiveKey { .. } => {
                 "set --snapshot-key-file, --snapshot-passphrase-file or --snapshot-kms-key; the backup key is no \

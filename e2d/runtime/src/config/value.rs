@@ -112,7 +112,10 @@ pub fn size(text: &str) -> Result<Size, ValueError> {
         "1" => Ok(Size::One),
         "3" => Ok(Size::Three),
         "5" => Ok(Size::Five),
-        "2" | "4" => Err(ValueError::new("an even number of voters adds no fault tolerance")),
+        "2" => Err(ValueError::new(
+            "an even number of voters adds no fault tolerance, so two machines run 1 member and a spare",
+        )),
+        "4" => Err(ValueError::new("an even number of voters adds no fault tolerance")),
         _ => Err(ValueError::new("unsupported cluster size")),
     }
 }

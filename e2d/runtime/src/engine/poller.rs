@@ -200,6 +200,9 @@ struct Listing {
     emptied: Option<Emptied>,
 }
 
+const EARLIER_KEY_HINT: &str = "if the master key was replaced, list the earlier one after the new one, as in \
+    `--snapshot-key-file NEW,OLD`; without it, nobody can restore those snapshots";
+
 /// The non-fatal problems already logged, so that each poll does not repeat them.
 #[derive(Default)]
 struct Warnings {
@@ -211,12 +214,12 @@ struct Warnings {
 }
 
 impl Warnings {
-    /// Warns once if an empty store contains others, one of which the operator may have meant.
+    /// Warns once if an empty store contains other stores or a snapshot file, which the operator may have meant.
     async fn log_stores_below(&mut self, store: &dyn Store) {
         if !std::mem::replace(&mut self.has_searched_below, true)
             && let Some(advice) = misuse::stores_passed_over(store).await
         {
-            tracing::warn!(reason = %StatusCode::ConfigWarning, advice, "the backup store contains other stores");
+            tracing::warn!(reason = %StatusCode::ConfigWarning, advice, "the backup store contains data that this cluster does not use");
             self.stores_below = Some(advice);
         }
     }
@@ -243,10 +246,12 @@ impl Warnings {
 
         if unreadable.len() > self.unreadable {
             let first = unreadable.first().map_or("", |reason| reason.as_str());
+            let lacks_key = contents.unreadable.iter().any(|snapshot| snapshot.missing_master_key().is_some());
             tracing::warn!(
                 store,
                 count = unreadable.len(),
                 first,
+                hint = lacks_key.then_some(EARLIER_KEY_HINT),
                 reason = %CoreCode::SnapshotUnreadable,
                 "some snapshots or their verification records are unreadable"
             );

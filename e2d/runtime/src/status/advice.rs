@@ -9,15 +9,19 @@ use e2d_core::base::quorum;
 use e2d_core::decision::reason::Reason;
 use e2d_core::decision::wait::{Blocked, Wait};
 use e2d_core::observe::World;
-use e2d_core::state::lineage::{ClaimKind, Lineage, LineageState, StoredMember};
+use e2d_core::state::lineage::{ClaimKind, LineageState, StoredMember};
 use e2d_core::state::node_details::BootstrapVeto;
 use std::collections::BTreeSet;
 
 /// Returns whether no node in view has got beyond the claim of a new, empty cluster.
 fn saw_only_a_bootstrap(world: &World) -> bool {
-    let is_bootstrap = |known: &Lineage| known.state == LineageState::Forming && known.claim.kind == ClaimKind::Birth;
     let has_data = world.state.ran || world.peer_states().any(|(_, peer)| peer.has_data);
-    world.lineage().is_some_and(is_bootstrap) && !has_data
+    world.lineage().is_some_and(|known| is_unfinished_bootstrap(known.state, known.claim.kind, has_data))
+}
+
+/// Only then is it safe to advise emptying the data directories.
+fn is_unfinished_bootstrap(state: LineageState, claim: ClaimKind, has_data: bool) -> bool {
+    state == LineageState::Forming && claim == ClaimKind::Birth && !has_data
 }
 
 /// Lists the advice for all current waits.
@@ -174,6 +178,13 @@ fn orphaned_backups_advice(world: &World) -> Vec<String> {
              `--lineage {id}`"
         ));
     }
+    let snapshots = world.store_view().into_iter().flat_map(|view| &view.archives);
+    if let Some((epoch, revision)) = snapshots.map(|archive| (archive.epoch, archive.reaches)).max() {
+        lines.push(format!(
+            "these backups end at revision {revision} of epoch {epoch}; if the backup store is a copy, first check that \
+             it is whole, because a copy of only archives/ lacks the writes after the last snapshot"
+        ));
+    }
     lines.push("to use another backup store, set --snapshot-url; a new cluster needs an empty one".to_owned());
     lines
 }
@@ -270,4 +281,26 @@ fn quorum_advice(world: &World, moved: &[NodeId]) -> Vec<String> {
              data; {backups}"
     ));
     lines
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_new_cluster_without_data_is_an_unfinished_bootstrap() {
+        let cases = [
+            (LineageState::Forming, ClaimKind::Birth, false, true),
+            (LineageState::Forming, ClaimKind::Birth, true, false),
+            (LineageState::Forming, ClaimKind::Restore, false, false),
+            (LineageState::Forming, ClaimKind::Import, false, false),
+            (LineageState::Forming, ClaimKind::Adopt, false, false),
+            (LineageState::Live, ClaimKind::Birth, false, false),
+            (LineageState::Paused, ClaimKind::Birth, false, false),
+        ];
+
+        for (state, claim, has_data, expected) in cases {
+            assert_eq!(is_unfinished_bootstrap(state, claim, has_data), expected, "{state:?} {claim:?} {has_data}");
+        }
+    }
 }

@@ -23,12 +23,10 @@ pub async fn why_empty(store: &dyn Store) -> Option<String> {
         return Some(advice);
     }
 
-    let page = store.list(&Prefix::default(), None, MAX_KEYS_BELOW).await.ok()?;
-    let file = page.entries.iter().find(|entry| Utf8Path::new(entry.key.as_str()).extension() == Some("db"))?;
+    let file = snapshot_file(&first_keys(store).await?)?.to_string();
     Some(format!(
-        "{} has no snapshots of e2d, but files such as {}; to use an etcd snapshot, run `e2d snapshot import FILE`",
-        store.describe(),
-        file.key
+        "{} has no snapshots of e2d, but files such as {file}; to use an etcd snapshot, run `e2d snapshot import FILE`",
+        store.describe()
     ))
 }
 
@@ -76,29 +74,46 @@ async fn outer_store(store: &dyn Store) -> Result<Option<String>, StoreError> {
 ///
 /// A cluster may keep its backups beside those of others, so this is no error.
 pub async fn stores_below(store: &dyn Store) -> Option<String> {
-    let (url, below) = (store.describe(), urls_below(store).await?);
+    let url = store.describe();
+    let below = urls_below(&url, &first_keys(store).await?)?;
     Some(format!("{url} has no backups, but there are some in {below}; set --snapshot-url to use those"))
 }
 
-/// Like [`stores_below`], for a node that goes on to write its own backups into the store.
+/// Like [`why_empty`], for a node that goes on to write its own backups into the store.
 pub(crate) async fn stores_passed_over(store: &dyn Store) -> Option<String> {
-    let (url, below) = (store.describe(), urls_below(store).await?);
+    let (url, keys) = (store.describe(), first_keys(store).await?);
+    if let Some(below) = urls_below(&url, &keys) {
+        return Some(format!(
+            "{url} had no backups when this node started, but there are some in {below}; if the cluster should have \
+             their data, stop it, set --snapshot-url to that store, and start it with new data directories"
+        ));
+    }
+
+    let file = snapshot_file(&keys)?;
     Some(format!(
-        "{url} had no backups when this node started, but there are some in {below}; if the cluster should have their \
-         data, stop it, set --snapshot-url to that store, and start it with new data directories"
+        "{url} had no backups when this node started, and e2d does not restore files such as {file} by itself; if the \
+         cluster should have its data, stop it, run `e2d snapshot import FILE` with another, empty backup store, and \
+         start it with that store and new data directories"
     ))
 }
 
-/// Reads one page of keys.
-async fn urls_below(store: &dyn Store) -> Option<String> {
+async fn first_keys(store: &dyn Store) -> Option<Vec<Key>> {
     let page = store.list(&Prefix::default(), None, MAX_KEYS_BELOW).await.ok()?;
+    Some(page.entries.into_iter().map(|entry| entry.key).collect())
+}
 
+/// Finds a file that looks like the output of `etcdctl snapshot save`.
+fn snapshot_file(keys: &[Key]) -> Option<&Key> {
+    keys.iter().find(|key| Utf8Path::new(key.as_str()).extension() == Some("db"))
+}
+
+fn urls_below(url: &str, keys: &[Key]) -> Option<String> {
     let directory_of_store = |key: &Key| {
         let key = key.to_string();
         let (directory, name) = key.split_at(key.rfind(&format!("/{}", snapshot::PREFIX))? + 1);
-        SnapshotName::parse(&Key::new(name).ok()?).map(|_| format!("{}{directory}", store.describe()))
+        SnapshotName::parse(&Key::new(name).ok()?).map(|_| format!("{url}{directory}"))
     };
-    let urls: BTreeSet<String> = page.entries.iter().filter_map(|entry| directory_of_store(&entry.key)).collect();
+    let urls: BTreeSet<String> = keys.iter().filter_map(directory_of_store).collect();
 
     (!urls.is_empty()).then(|| Vec::from_iter(urls).join(" and "))
 }
@@ -148,6 +163,19 @@ mod tests {
         for store in ["prod", "archives"] {
             refuse_inner_directory(&open(store)).await.unwrap();
         }
+    }
+
+    #[tokio::test]
+    async fn a_node_names_the_snapshot_file_that_it_passes_over() {
+        let scratch = tempfile::tempdir().unwrap();
+        let store = DirectoryStore::new(Utf8Path::from_path(scratch.path()).unwrap().to_owned(), RootPolicy::MustExist);
+        assert_eq!(stores_passed_over(&store).await, None);
+
+        store.put(&Key::new("nightly.db").unwrap(), b"", Condition::Absent).await.unwrap();
+
+        let advice = stores_passed_over(&store).await.unwrap();
+        assert!(advice.contains("nightly.db"), "{advice}");
+        assert!(advice.contains("`e2d snapshot import FILE`"), "{advice}");
     }
 
     #[tokio::test]

@@ -152,6 +152,14 @@ impl Executor {
         let executor = self.clone();
         self.tasks.spawn(async move {
             let ended = child.wait_for_exit().await;
+            if ended.cause == Cause::Stopped && !child.was_signaled() {
+                tracing::info!(
+                    hint =
+                        "a running e2d starts it again, so stop e2d instead, or run `e2d pause` for the whole cluster",
+                    "etcd was stopped outside e2d"
+                );
+            }
+
             // A kill by e2d itself, deliberate or after a stop timeout, is not a failure.
             let is_ours = ended.cause == Cause::Killed && child.was_signaled();
             let cause = if is_ours { ExitCause::Stopped } else { exit(ended) };

@@ -114,6 +114,21 @@ fn a_command_without_a_daemon_says_that_it_ignores_etcdctls_endpoints() {
 }
 
 #[test]
+fn a_flag_without_its_command_is_told_the_command() {
+    let output = Run::new(scratch().path(), ["--name", "n1"]).output();
+
+    assert_eq!(output.code, 2);
+    assert!(output.stderr.contains("`e2d run --name`"), "{output:#?}");
+}
+
+#[test]
+fn snapshot_save_takes_no_url() {
+    let output = Run::new(scratch().path(), ["snapshot", "save", "s3://backups/manual.db"]).output();
+
+    assert_error(&output, 1, "SnapshotFailed", "omit it to save to the cluster's backup store");
+}
+
+#[test]
 fn a_directory_url_that_lacks_its_third_slash_is_a_warning() {
     let dir = scratch();
     let list = || Run::new(dir.path(), ["snapshot", "list", "--snapshot-url", "file://var/backups/"]).output().stderr;

@@ -40,7 +40,10 @@ impl AgentStoreError {
 
     pub(crate) fn hint(&self) -> String {
         match self {
-            Self::Supervisor(_) | Self::Replica(_) => "set --snapshot-url to an empty store".to_owned(),
+            Self::Supervisor(_) => "`e2d run` backs up its own etcd, and needs no agent; to back up another etcd, set \
+                --snapshot-url to an empty store"
+                .to_owned(),
+            Self::Replica(_) => "set --snapshot-url to an empty store".to_owned(),
             Self::OtherCluster { found, .. } => format!(
                 "check --endpoints and --snapshot-url; if this etcd was restored from that cluster, restart one agent \
                  with `--accept-cluster-id {found}`, which keeps the earlier backups"

@@ -17,6 +17,8 @@ struct StoreKeys {
     profile: &'static Key<String>,
     /// Further keys that have no effect without the URL.
     dependents: [&'static Decl; 2],
+    /// The hint if the URL is that of the primary store.
+    if_primary: &'static str,
 }
 
 static REPLICA: StoreKeys = StoreKeys {
@@ -26,6 +28,7 @@ static REPLICA: StoreKeys = StoreKeys {
     kms: &keys::SNAPSHOT_REPLICA_KMS_KEY,
     profile: &keys::SNAPSHOT_REPLICA_PROFILE,
     dependents: [&keys::SNAPSHOT_REPLICA_SSE.decl, &keys::SNAPSHOT_REPLICA_KEEP.decl],
+    if_primary: "use a different bucket, prefix or directory than --snapshot-url",
 };
 
 static SOURCE: StoreKeys = StoreKeys {
@@ -35,6 +38,8 @@ static SOURCE: StoreKeys = StoreKeys {
     kms: &keys::RESTORE_FROM_KMS_KEY,
     profile: &keys::RESTORE_FROM_PROFILE,
     dependents: [&keys::RESTORE_AT.decl, &keys::RESTORE_REVISION.decl],
+    if_primary: "to roll this cluster back, start it without the --restore-* settings, and run `e2d restore --at TIME \
+                 --cluster`; to start a copy of it, give the copy a --snapshot-url of its own",
 };
 
 /// Applies the primary store's choice of the encrypting key, or of no encryption, to the replica's keys.
@@ -168,8 +173,7 @@ impl Reader<'_> {
         // A profile may select another S3 server, with a bucket of the same name.
         let is_primary_store = site.store == url && (profile.is_none() || matches!(url, Location::Cloud(_)));
         if is_primary_store {
-            let hint = "use a different bucket, prefix or directory than --snapshot-url";
-            self.reject(&settings.url.decl, "it is the primary backup store itself", hint)?;
+            self.reject(&settings.url.decl, "it is the primary backup store itself", settings.if_primary)?;
         }
 
         let encrypts = files.len() + passphrases.len() + kms.len() > 0;
