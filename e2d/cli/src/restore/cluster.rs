@@ -63,7 +63,7 @@ pub(super) async fn restore(
     let is_live_history = catalog.store.selected_branch().is_none();
     if is_same_epoch && is_live_history && daemon_status.serves && daemon_status.revision == source.revision.0 {
         note(&format!(
-            "the cluster is at revision {} now, so this restore undoes no write; for an earlier state, pass --at, \
+            "the cluster is at revision {} now, so this restore brings back no earlier keys; for those, pass --at, \
              --revision or a snapshot ID",
             source.revision
         ));

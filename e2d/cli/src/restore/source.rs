@@ -217,7 +217,7 @@ impl Selector {
                 (Some(revision), _) => SourceError::Revision { store: store(), revision },
                 (None, at) => SourceError::Instant { store: store(), at: at.unwrap_or_default().min(Timestamp::now()) },
             };
-            let hint = later_point_hint(&catalog.contents);
+            let hint = later_point_hint(catalog);
             return Err(catalog.explain(Failure::failed_with_hint(error, hint)).reason(Code::RestorePointUnavailable));
         }
         let chosen =
@@ -227,9 +227,10 @@ impl Selector {
 }
 
 /// Names the first point by its revision, because the times of `snapshot list` are rounded down.
-fn later_point_hint(contents: &Contents) -> String {
-    let verified = contents.archives.iter().filter(|listed| listed.verified.is_some());
-    let first = verified.map(ListedSnapshot::revision).min();
+fn later_point_hint(catalog: &Catalog) -> String {
+    let lineage = catalog.lineage().ok().flatten();
+    let restorable = lineage.map_or_default(|known| restorable_snapshots(&catalog.contents, known.lineage, lineage));
+    let first = restorable.iter().map(|listed| listed.revision()).min();
     let example = first.map_or_default(|revision| format!(", such as the earliest, `--revision {revision}`"));
 
     format!("choose a later point{example}; `e2d snapshot list` shows the available snapshots")

@@ -188,8 +188,8 @@ impl ConfigError {
                 access with --insecure"
                 .into(),
             Self::IncompleteKeys { .. } => "TLS is always mutual, so set all of them or none; `e2d pki gencerts` \
-                issues certificates for the node and a client, and `(umask 077; openssl rand -base64 32 >gossip.key)` \
-                makes a gossip key for all nodes"
+                issues certificates for the node and a client, and a new cluster without --ca-key gets its gossip key \
+                from `(umask 077; set -C; openssl rand -base64 32 >gossip.key)`"
                 .into(),
             Self::HalfKey { .. } => "set both, or neither to use the AWS default credential chain".into(),
             Self::NoArchiveKey { .. } => {

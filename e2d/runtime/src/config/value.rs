@@ -113,7 +113,8 @@ pub fn size(text: &str) -> Result<Size, ValueError> {
         "3" => Ok(Size::Three),
         "5" => Ok(Size::Five),
         "2" => Err(ValueError::new(
-            "an even number of voters adds no fault tolerance, so two machines run 1 member and a spare",
+            "an even number of voters adds no fault tolerance, so two machines with one --snapshot-url run 1 member and \
+             a spare",
         )),
         "4" => Err(ValueError::new("an even number of voters adds no fault tolerance")),
         _ => Err(ValueError::new("unsupported cluster size")),

@@ -215,9 +215,9 @@ struct Warnings {
 
 impl Warnings {
     /// Warns once if an empty store contains other stores or a snapshot file, which the operator may have meant.
-    async fn log_stores_below(&mut self, store: &dyn Store) {
+    async fn log_stores_below(&mut self, store: &dyn Store, has_restore_source: bool) {
         if !std::mem::replace(&mut self.has_searched_below, true)
-            && let Some(advice) = misuse::stores_passed_over(store).await
+            && let Some(advice) = misuse::stores_passed_over(store, has_restore_source).await
         {
             tracing::warn!(reason = %StatusCode::ConfigWarning, advice, "the backup store contains data that this cluster does not use");
             self.stores_below = Some(advice);
@@ -423,7 +423,7 @@ async fn list(
     let is_empty = listing.contents.archives.is_empty() && listing.contents.others() == OtherBackups::Nothing;
     if is_empty {
         misuse::refuse_inner_directory(store).await?;
-        poller.warnings.log_stores_below(store).await;
+        poller.warnings.log_stores_below(store, poller.has_restore_source).await;
     }
 
     // With `--restore-from`, an empty bootstrap is ruled out anyway (S2).

@@ -177,13 +177,15 @@ fn orphaned_backups_advice(world: &World) -> Vec<String> {
             "if lineage {id} in the backup store is this cluster's and all its disks are lost, start all nodes with \
              `--lineage {id}`"
         ));
-    }
-    let snapshots = world.store_view().into_iter().flat_map(|view| &view.archives);
-    if let Some((epoch, revision)) = snapshots.map(|archive| (archive.epoch, archive.reaches)).max() {
-        lines.push(format!(
-            "these backups end at revision {revision} of epoch {epoch}; if the backup store is a copy, first check that \
-             it is whole, because a copy of only archives/ lacks the writes after the last snapshot"
-        ));
+
+        let snapshots = world.store_view().into_iter().flat_map(|view| &view.archives);
+        let restorable = snapshots.filter(|archive| archive.lineage == id && archive.verified);
+        if let Some((epoch, revision)) = restorable.map(|archive| (archive.epoch, archive.reaches)).max() {
+            lines.push(format!(
+                "its backups end at revision {revision} of epoch {epoch}; if the backup store is a copy, first check \
+                 that it is whole, because a copy of only archives/ lacks the writes after the last snapshot"
+            ));
+        }
     }
     lines.push("to use another backup store, set --snapshot-url; a new cluster needs an empty one".to_owned());
     lines

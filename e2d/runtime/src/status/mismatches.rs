@@ -57,18 +57,20 @@ pub(super) fn added_voter(listed: &[Member], stored: &[MemberId]) -> Option<Stri
 }
 
 /// Explains a lack of quorum after TLS was turned on or off. etcd goes on using the URLs in its member list.
-pub(crate) fn changed_scheme(own_url: &str, stored_url: &str) -> Option<String> {
+///
+/// `other_urls` are the other members' URLs in the lineage object. In a rolling restart, that object may get the new
+/// scheme of the first node before quorum is lost, so one URL alone proves nothing.
+pub(crate) fn changed_scheme(own_url: &str, other_urls: &[&str]) -> Option<String> {
     let uses_tls = |url: &str| url.starts_with("https://");
-    let (now, before) = match (uses_tls(own_url), uses_tls(stored_url)) {
-        (true, false) => ("on", "without"),
-        (false, true) => ("off", "with"),
-        _ => return None,
-    };
+    let example = other_urls.first()?;
+    let (now, before) = if uses_tls(own_url) { ("on", "without") } else { ("off", "with") };
 
-    Some(format!(
-        "TLS is now {now}, but the other members reach this one at {stored_url}; restart the nodes {before} TLS, and \
-         then follow docs/e2d/certificates.md#turn-tls-on-or-off"
-    ))
+    other_urls.iter().all(|other| uses_tls(other) != uses_tls(own_url)).then(|| {
+        format!(
+            "TLS is now {now}, but the cluster's members have URLs such as {example}; restart the nodes {before} TLS, \
+             and then follow docs/e2d/certificates.md#turn-tls-on-or-off"
+        )
+    })
 }
 
 /// Points to the peer port if a majority runs etcd and none serves. Call it once the local etcd has had time to start.
@@ -147,13 +149,14 @@ mod tests {
     }
 
     #[test]
-    fn a_change_of_scheme_is_named_but_a_change_of_address_is_not() {
+    fn a_scheme_that_differs_from_all_other_members_is_named() {
         let (plain, secure) = ("http://10.0.0.1:2380", "https://10.0.0.1:2380");
 
-        assert!(changed_scheme(secure, plain).unwrap().contains("restart the nodes without TLS"));
-        assert!(changed_scheme(plain, secure).unwrap().contains("restart the nodes with TLS"));
-        assert_eq!(changed_scheme(secure, "https://10.0.0.2:2380"), None);
-        assert_eq!(changed_scheme(plain, plain), None);
+        assert!(changed_scheme(secure, &[plain, plain]).unwrap().contains("restart the nodes without TLS"));
+        assert!(changed_scheme(plain, &[secure, secure]).unwrap().contains("restart the nodes with TLS"));
+        assert_eq!(changed_scheme(plain, &[secure, plain]), None, "only the other node has changed");
+        assert_eq!(changed_scheme(plain, &[plain, plain]), None);
+        assert_eq!(changed_scheme(secure, &[]), None);
     }
 
     #[test]

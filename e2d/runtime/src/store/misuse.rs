@@ -80,7 +80,9 @@ pub async fn stores_below(store: &dyn Store) -> Option<String> {
 }
 
 /// Like [`why_empty`], for a node that goes on to write its own backups into the store.
-pub(crate) async fn stores_passed_over(store: &dyn Store) -> Option<String> {
+///
+/// A `--restore-from` source may be a snapshot file in the store, so no file is reported if there is one.
+pub(crate) async fn stores_passed_over(store: &dyn Store, has_restore_source: bool) -> Option<String> {
     let (url, keys) = (store.describe(), first_keys(store).await?);
     if let Some(below) = urls_below(&url, &keys) {
         return Some(format!(
@@ -89,7 +91,7 @@ pub(crate) async fn stores_passed_over(store: &dyn Store) -> Option<String> {
         ));
     }
 
-    let file = snapshot_file(&keys)?;
+    let file = snapshot_file(&keys).filter(|_| !has_restore_source)?;
     Some(format!(
         "{url} had no backups when this node started, and e2d does not restore files such as {file} by itself; if the \
          cluster should have its data, stop it, run `e2d snapshot import FILE` with another, empty backup store, and \
@@ -169,13 +171,14 @@ mod tests {
     async fn a_node_names_the_snapshot_file_that_it_passes_over() {
         let scratch = tempfile::tempdir().unwrap();
         let store = DirectoryStore::new(Utf8Path::from_path(scratch.path()).unwrap().to_owned(), RootPolicy::MustExist);
-        assert_eq!(stores_passed_over(&store).await, None);
+        assert_eq!(stores_passed_over(&store, false).await, None);
 
         store.put(&Key::new("nightly.db").unwrap(), b"", Condition::Absent).await.unwrap();
 
-        let advice = stores_passed_over(&store).await.unwrap();
+        let advice = stores_passed_over(&store, false).await.unwrap();
         assert!(advice.contains("nightly.db"), "{advice}");
         assert!(advice.contains("`e2d snapshot import FILE`"), "{advice}");
+        assert_eq!(stores_passed_over(&store, true).await, None, "the file may be the restore source");
     }
 
     #[tokio::test]

@@ -177,8 +177,10 @@ impl Reconciler {
             return None;
         }
 
-        let stored = self.world.lineage().zip(self.world.node()).and_then(|(known, node)| known.stored_member(node));
-        if let Some(advice) = stored.and_then(|me| mismatches::changed_scheme(&self.world.me.peer_url, &me.peer_url)) {
+        let members = self.world.lineage().into_iter().flat_map(|known| &known.members);
+        let others = members.filter(|member| member.node != self.world.node());
+        let other_urls: Vec<&str> = others.map(|member| member.peer_url.as_str()).collect();
+        if let Some(advice) = mismatches::changed_scheme(&self.world.me.peer_url, &other_urls) {
             return Some(advice);
         }
 
